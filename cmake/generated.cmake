@@ -37,6 +37,10 @@ terrace_embed(released_platforms terrace::cluster::released_platforms
   ${PROJECT_SOURCE_DIR}/src/cluster/released ${released})
 target_link_libraries(cluster PRIVATE released_platforms)
 
+file(GLOB data_scripts CONFIGURE_DEPENDS src/node/apps/data/scripts/*)
+terrace_embed(data_scripts terrace::node::data_scripts ${PROJECT_SOURCE_DIR}/src/node/apps/data/scripts ${data_scripts})
+target_link_libraries(node PRIVATE data_scripts)
+
 file(GLOB page_files CONFIGURE_DEPENDS src/cli/views/pages/*)
 terrace_embed(page_files terrace::cli::page_files ${PROJECT_SOURCE_DIR}/src/cli/views/pages ${page_files})
 target_link_libraries(cli PRIVATE page_files)

@@ -276,3 +276,14 @@ def keep_subnet_groups():
         return backend.subnet_groups[name]
 
     rds.RDSBackend.modify_db_subnet_group = kept
+
+
+def separate_restored_databases():
+    """Gives a restored instance a resource ID of its own, and does not take it for a replica."""
+
+    @around(rds.RDSBackend, "restore_db_instance_to_point_in_time")
+    def restored(restore, *arguments, **named):
+        instance = restore(*arguments, **named)
+        instance.dbi_resource_id = "db-" + mock_random.get_random_hex(26).upper()
+        instance.source_db_instance_identifier = None
+        return instance

@@ -185,6 +185,7 @@ def main():
     moto_more.name_root_disks()
     moto_more.end_with_groups()
     moto_more.keep_subnet_groups()
+    moto_more.separate_restored_databases()
     moto_certificates.keep_server_certificates()
     moto_certificates.keep_instance_protocols()
     moto_certificates.validate_by_records()

@@ -1,5 +1,6 @@
-"""The versions of Docker, HAProxy and PostgreSQL that real nodes use, for the lab and the tests. They are unpacked, not
-installed. BIN has a link to each, and goes first on PATH: without a link, Debian 12's program runs."""
+"""The versions of Docker, HAProxy, PostgreSQL and restic that real nodes use, for the lab and the tests. They are
+unpacked, not installed.
+BIN has a link to each, and goes first on PATH: without a link, Debian 12's program runs."""
 
 import contextlib
 import fcntl
@@ -17,6 +18,7 @@ SUITE = "forky"  # Debian's next release. It moves, so the lab prints the versio
 # These run with Debian 12's libraries, runc and iptables.
 DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "dockerd")
 POSTGRESQL = "17"
+RESTIC = "0.18"
 
 
 @contextlib.contextmanager
@@ -90,4 +92,19 @@ def install_postgresql() -> str:
         if not referee.install_packages(prefix, f"postgresql={POSTGRESQL}"):
             return "micromamba could not install it"
         link(prefix / "bin/postgres")
+        return ""
+
+
+def install_restic() -> str:
+    """Returns the reason for a failure, or an empty string."""
+    with locked():
+        if (BIN / "restic").exists():
+            return ""
+        if shutil.which("micromamba") is None:
+            return "micromamba, which installs it, is not on PATH"
+        prefix = FOLDER / f"restic-{RESTIC}"
+        print(f"Installing restic {RESTIC} into {prefix}", flush=True)
+        if not referee.install_packages(prefix, f"restic={RESTIC}"):
+            return "micromamba could not install it"
+        link(prefix / "bin/restic")
         return ""

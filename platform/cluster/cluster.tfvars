@@ -31,6 +31,11 @@ load_balancer_tls_policy = "@TLS_POLICY@"
 # database, the file system, etcd's Auto Scaling group, or nodes with volumes. "down" and "destroy" do not.
 protect_data = "@PROTECT_DATA@"
 
+# Backups of the applications' volumes, databases, versions and secrets. They also let volumes move with a roll.
+# To keep them in another region, add region = "us-east-2"; that cannot be changed later. schedule = "off" stops taking
+# them, and null deletes their bucket. An example is { schedule = "0 3 * * *", keep = 14 }.
+backups = "@BACKUPS@"
+
 # ---- Recommended before production use ----------------------------------------------------------------------------
 
 # The AWS accounts that terrace may change. With credentials of any other account, terrace changes nothing.

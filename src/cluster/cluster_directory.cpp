@@ -1,6 +1,7 @@
 #include "cluster/cluster_directory.h"
 
 #include <fmt/format.h>
+#include "cluster/data_requests.h"
 #include "cluster/session_lock.h"
 #include "stacks/own_states.h"
 
@@ -81,7 +82,14 @@ Result<std::vector<std::string>> Directory::select(const std::vector<std::string
                                                    bool dependents) const {
   Checked<std::vector<std::string>> selected = stacks_.select(names, only, dependents);
   TRY(reporter.check(selected.diagnostics));
-  return std::move(selected.value);
+  // Backups need their bucket, and the policies and settings in iam. No stack reads that of the bucket, so that it can
+  // outlive the others.
+  std::vector<std::string>& all = selected.value;
+  const bool has_data = std::ranges::count(all, "worker") + std::ranges::count(all, kBackupsStack) > 0;
+  if (only || dependents || !has_data || !wants_backups(values()) || !has_stack(kBackupsStack) || !has_stack("iam"))
+    return std::move(all);
+  all.insert(all.end(), {kBackupsStack, "iam"});
+  return stacks_.select(all, false, false).value;
 }
 
 const Cluster& Directory::cluster() {

@@ -22,7 +22,9 @@ void Identity::add(const state::State& state) {
       if (address.mode != state::Mode::kManaged || name.empty()) continue;
       has_objects = true;
       names.insert(name);
-      insert(regions, text_at(attributes, "region"));
+      // The backups may be in another region, and outlive the other stacks.
+      if (text_at(object_at(attributes, "tags_all"), "Stack") != "backups")
+        insert(regions, text_at(attributes, "region"));
       const std::vector<std::string> arn = split(text_at(attributes, "arn"), ':');  // arn:aws:SERVICE:REGION:ACCOUNT:
       if (arn.size() < 6) continue;
       insert(regions, arn[3]);

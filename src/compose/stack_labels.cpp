@@ -20,7 +20,7 @@ namespace {
 using Json = nlohmann::json;
 
 enum class LabelPlace : uint8_t { kService, kVolume, kContainer, kElsewhere };
-enum class LabelValue : uint8_t { kText, kBoolean, kDuration };  // the step that uses a text checks it
+enum class LabelValue : uint8_t { kText, kBoolean, kDuration, kSchedule };  // the step that uses a text checks it
 
 struct KnownLabel {
   std::string_view name;
@@ -28,8 +28,9 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 8> kKnownLabels = {{
+constexpr std::array<KnownLabel, 9> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
+    {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
     {kDisposableLabel, LabelPlace::kVolume, LabelValue::kBoolean},
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
     {kRebalanceLabel, LabelPlace::kService, LabelValue::kBoolean},
@@ -66,6 +67,11 @@ void check_label_value(const std::string& owner, const KnownLabel& label, Json& 
     const Result<Duration, std::string> duration = parse_duration(text);
     if (!duration.ok() || *duration < std::chrono::seconds(1))
       throw invalid("Write a duration of a second or more, such as 90s, 15m or 2h.");
+  } else if (label.value == LabelValue::kSchedule) {
+    const std::string plain = ascii_lower(trim(text));
+    value = plain == "false" ? kNoBackups : plain;  // YAML 1.1 reads off as false
+    if (value != kNoBackups && !CronLine::parse(plain).ok())
+      throw invalid(R"(Write "off", or a cron line such as "@hourly" or "0 3 * * *".)");
   }
 }
 
@@ -90,11 +96,17 @@ void check_labels_of(const std::string& owner, Json& holder, LabelPlace place) {
 }  // namespace
 
 void check_labels(Project& project) {
+  std::string backups;
   for (auto& [name, service] : project.document["services"].items()) {
     check_labels_of(name, service, LabelPlace::kContainer);
     if (!service.contains("deploy")) continue;
     check_labels_of(name, service["deploy"], LabelPlace::kService);
     const Json& labels = object_at(service["deploy"], "labels");
+    const std::string own = text_at(labels, kBackupLabel);
+    if (!own.empty() && !backups.empty() && own != backups)
+      throw AppProblem{fmt::format("{} has another {} than an earlier service", name, kBackupLabel),
+                       "The label is for the whole application. Set it on one service."};
+    if (!own.empty()) backups = own;
     if (labels.contains(kWatchLabel) && !labels.contains(kAlarmLabel))
       project.warnings.push_back(
           fmt::format("{} has {}, which has no effect without {}.", name, kWatchLabel, kAlarmLabel));

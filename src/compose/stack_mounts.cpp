@@ -47,8 +47,9 @@ class MountTranslator {
 
   void warn_of_local_data() {
     if (!volumes_.empty())
-      warn(fmt::format("A local volume is lost with its node, and its tasks wait while that node is down: {}.",
-                       fmt::join(volumes_, ", ")));
+      warn(fmt::format(
+          "A local volume is lost with its node, except for its backups. Its tasks wait while that node is down: {}.",
+          fmt::join(volumes_, ", ")));
     if (!folders_.empty())
       warn(fmt::format("A bind mount must exist on the node, and its data is lost with that node: {}.",
                        fmt::join(folders_, ", ")));

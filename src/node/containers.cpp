@@ -77,6 +77,7 @@ Task<void> Containers::run() {
                                             [this] { return proxy_ ? proxy_->unserved() : std::set<std::string>(); },
                                             log_, parts_.settings.instance});
     parts_.effects.loop.spawn(reporter_->run());
+    parts_.effects.loop.spawn(pause_.run());
     parts_.effects.loop.spawn(keep_room_for_tasks());
   }
   parts_.effects.loop.spawn(watch_for_termination());

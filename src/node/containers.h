@@ -9,6 +9,7 @@
 
 #include "aws/client.h"
 #include "node/apps/applications.h"
+#include "node/apps/data/writer_pause.h"
 #include "node/apps/placement/handover.h"
 #include "node/apps/worker_reporter.h"
 #include "node/exporter.h"
@@ -88,6 +89,7 @@ class Containers final : public Reporter {
   std::optional<Proxy> proxy_;                // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;    // the same
+  WriterPause pause_{parts_.effects.loop, docker_, log_};
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;

@@ -51,6 +51,7 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("look_up", desired.looks_up);
   fields.optional("migrate", desired.migrates);
   fields.optional("unlist", desired.unlists);
+  fields.optional("job", desired.job);
 }
 
 void describe(Fields& fields, AppRecord& record) {

@@ -49,6 +49,7 @@ struct DesiredApp {
   bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
   bool migrates = false;   // a deploy: the version's migrations run first
   bool unlists = false;    // a deploy: an operator confirms that the cluster no longer lists any application
+  std::string job = {};    // the step of a restore that has last written this; later requests keep it
   bool operator==(const DesiredApp&) const = default;
 };
 

@@ -119,6 +119,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("volumes", report.volumes);
   fields.optional("blocked", report.blocked);
   fields.optional("objects", report.objects);
+  fields.optional("data", report.data);
 }
 
 }  // namespace terrace::inline records

@@ -9,6 +9,7 @@
 #include <vector>
 #include "base/clock.h"
 #include "records/apps.h"
+#include "records/data_report.h"
 #include "records/repairs.h"
 #include "records/runs.h"
 
@@ -73,9 +74,11 @@ struct ServiceView {
 // The codes of ServiceView::warnings. A reader must accept codes that it does not know.
 namespace warning_code {
 inline constexpr const char* kCrashLoop = "crash_loop";
-inline constexpr const char* kIsolated = "isolated";     // a task's node has left Docker's gossip
-inline constexpr const char* kNoServers = "no_servers";  // a proxy does not find the running tasks
-inline constexpr const char* kOneNode = "one_node";      // has all replicas
+inline constexpr const char* kIsolated = "isolated";       // a task's node has left Docker's gossip
+inline constexpr const char* kNoServers = "no_servers";    // a proxy does not find the running tasks
+inline constexpr const char* kStopped = "stopped";         // for a restore or a move
+inline constexpr const char* kVolumeLost = "volume_lost";  // and its task waits for a restore
+inline constexpr const char* kOneNode = "one_node";        // has all replicas
 }  // namespace warning_code
 
 struct AppReport {
@@ -113,7 +116,8 @@ struct AppsReport {
   std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
   std::optional<std::set<std::string>> prepared = {};  // see prepared_instances()
   std::string blocked = {};  // a sentence, if no application is changed until an object in the bucket can be read
-  std::set<std::string> objects = {};  // the keys of the leader's own records that have been written
+  std::set<std::string> objects = {};   // the keys of the leader's own records that have been written
+  std::optional<DataReport> data = {};  // nullopt in the reports of older agents, and while the leader can't tell
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

@@ -99,6 +99,11 @@ const Record<DatabaseBook> kDatabaseBook = declare_record<DatabaseBook>(
     "etcd/apps/databases.json", 8 * kMiB, "each database's logins, without passwords", kRestoreOrDelete);
 const Record<RotationRequest> kRotationRequest = declare_record<RotationRequest>(
     "etcd/apps/rotations/{APP}.json", 4 * kKiB, "a request of `apps secret rotate`", kDelete);
+const Record<DataBook> kDataBook = declare_record<DataBook>(
+    "etcd/apps/data.json", 16 * kMiB, "backups, restores and moves of volumes, and what is due",
+    "Restore its previous version in S3, or delete it and repeat any restore that was going on.");
+const Record<DataRequest> kDataRequest = declare_record<DataRequest>(
+    "etcd/apps/jobs/{ID}.json", 2 * kMiB, "a request for one of those", kDelete, RecordKind::kPassing);
 
 const Record<AlarmSettings> kAlarmSettings = declare_record<AlarmSettings>(
     "etcd/settings/alarms.json", 64 * kKiB, "where the alarms' metrics go", "Run \"terrace up alarms\".");
@@ -106,6 +111,8 @@ const Record<HttpsSettings> kHttpsSettings = declare_record<HttpsSettings>(
     "etcd/settings/https.json", 64 * kKiB, "the domain of public HTTPS", "Run \"terrace up https\".");
 const Record<ListedApps> kListedApps = declare_record<ListedApps>(
     "etcd/settings/applications.json", 4 * kMiB, "the listed applications", "Run \"terrace up applications\".");
+const Record<BackupSettings> kBackupSettings = declare_record<BackupSettings>(
+    "etcd/settings/backups.json", 64 * kKiB, "the bucket and the schedule of backups", "Run \"terrace up backups\".");
 
 const std::vector<CatalogEntry>& catalog() {
   return g_catalog;

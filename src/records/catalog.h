@@ -7,6 +7,7 @@
 #include <vector>
 #include "records/apps.h"
 #include "records/apps_report.h"
+#include "records/data_jobs.h"
 #include "records/databases.h"
 #include "records/etcd.h"
 #include "records/logs.h"
@@ -55,11 +56,14 @@ extern const Record<LogRequest> kLogRequest;
 extern const Record<LogResponse> kLogResponse;
 extern const Record<DatabaseBook> kDatabaseBook;
 extern const Record<RotationRequest> kRotationRequest;
+extern const Record<DataBook> kDataBook;
+extern const Record<DataRequest> kDataRequest;
 
 // Settings
 extern const Record<AlarmSettings> kAlarmSettings;
 extern const Record<HttpsSettings> kHttpsSettings;
 extern const Record<ListedApps> kListedApps;
+extern const Record<BackupSettings> kBackupSettings;
 
 struct CatalogEntry {
   RecordKind kind;

@@ -7,7 +7,7 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kRunKinds = {"migration", "schedule", "manual"};
+constexpr std::array kRunKinds = {"migration", "schedule", "manual", "data"};
 constexpr std::array kRunStates = {"pending", "running", "succeeded", "failed", "lost", "skipped"};
 
 }  // namespace
@@ -45,6 +45,7 @@ void describe(Fields& fields, BookedRun& booked) {
   fields.always("swarm", run.swarm);
   fields.always("timeout", run.timeout);
   fields.always("attempts", run.attempts);
+  fields.optional("undone", run.is_undone);
   if (run.is_active()) fields.always("command", run.command);
 }
 

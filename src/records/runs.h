@@ -11,7 +11,7 @@
 
 namespace terrace::inline records {
 
-enum class RunKind : uint8_t { kMigration, kSchedule, kManual };
+enum class RunKind : uint8_t { kMigration, kSchedule, kManual, kData };  // kData is a step of a DataJob
 enum class RunState : uint8_t { kPending, kRunning, kSucceeded, kFailed, kLost, kSkipped };
 
 struct Run {
@@ -30,6 +30,7 @@ struct Run {
   std::string instance = {};
   std::optional<int> exit_code = {};
   std::string why = {};
+  bool is_undone = false;  // a migration whose data a restore has replaced
   bool operator==(const Run&) const = default;
 
   bool is_active() const { return state == RunState::kPending || state == RunState::kRunning; }

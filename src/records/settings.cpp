@@ -17,6 +17,16 @@ void describe(Fields& fields, HttpsSettings& settings) {
   if (fields.is_reading() && settings.domain.empty()) throw InvalidField{"is empty", "domain"};
 }
 
+void describe(Fields& fields, BackupSettings& settings) {
+  fields.required("bucket", settings.bucket);
+  fields.required("region", settings.region);
+  fields.required("schedule", settings.schedule);
+  fields.required("keep", settings.keep);
+  fields.required("max_pause", settings.max_pause);
+  fields.optional("restic_image", settings.restic_image);
+  if (fields.is_reading() && settings.keep == 0) throw InvalidField{"is 0", "keep"};
+}
+
 void describe(Fields& fields, ListedApp& app) {
   fields.required("role", app.role);
   fields.required("repository", app.repository);

@@ -17,6 +17,16 @@ struct HttpsSettings {
   std::string domain;
 };
 
+// The variable `backups`.
+struct BackupSettings {
+  std::string bucket;
+  std::string region;
+  std::string schedule;      // a cron line, or "off"
+  uint64_t keep = 0;         // backups of each kind
+  uint64_t max_pause = 0;    // in seconds
+  std::string restic_image;  // empty for the default
+};
+
 // An entry of the variable `applications`.
 struct ListedApp {
   std::string role;        // its ARN
@@ -39,6 +49,7 @@ struct ApplyRequest {
 
 void describe(Fields& fields, AlarmSettings& settings);
 void describe(Fields& fields, HttpsSettings& settings);
+void describe(Fields& fields, BackupSettings& settings);
 void describe(Fields& fields, ListedApps& apps);
 void describe(Fields& fields, ApplyRequest& request);
 

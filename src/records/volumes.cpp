@@ -13,6 +13,8 @@ void describe(Fields& fields, VolumeHome& home) {
   fields.always("gone", home.gone);
   fields.always("loss", home.loss);
   fields.always("loss_request", home.loss_request);
+  fields.optional("awaits_restore", home.awaits_restore);
+  fields.optional("moved", home.moved);
 }
 
 void describe(Fields& fields, VolumeLedger& ledger) {

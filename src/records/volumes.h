@@ -19,6 +19,8 @@ struct VolumeHome {
   std::set<std::string> gone;       // the same, but terminated or terminating
   std::string loss;                 // a sentence, if a task has started without its data
   std::string loss_request;         // the application's request at that time; the next one clears `loss`
+  bool awaits_restore = false;      // a backup has what is gone, so no task starts without it
+  int64_t moved = 0;                // when the volumes last got other instances; earlier tasks tell nothing
   bool operator==(const VolumeHome&) const = default;
 };
 using VolumeLedger = std::vector<VolumeHome>;

@@ -11,7 +11,7 @@ import world
 
 # The stacks of a plain cluster, and all that the platform has.
 FIVE = ("vpc", "s3", "iam", "etcd", "worker")
-ALL = (*FIVE, "admiral", "alarms", "applications", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
+ALL = (*FIVE, "admiral", "alarms", "applications", "backups", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
 
 # What lets all be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
 EVERYTHING = """
@@ -45,6 +45,9 @@ class Cluster:
         self.directory = pathlib.Path(self.folder.name, "harbor")
         for stack in set(ALL) - set(stacks):
             shutil.rmtree(self.directory / "stacks" / stack)
+        if "backups" not in stacks:
+            tfvars = self.directory / "cluster.tfvars"
+            tfvars.write_text(re.sub(r"(?m)^backups = .*", "backups = null", tfvars.read_text()))
         if values:
             with open(self.directory / "cluster.tfvars", "a") as file:
                 file.write("\n" + values)

@@ -306,7 +306,7 @@ class AllStacksTest(unittest.TestCase):
     def test_no_bucket_is_public_and_every_bucket_is_encrypted_versioned_and_tidied(self):
         s3 = self.client("s3")
         buckets = [bucket["Name"] for bucket in s3.list_buckets()["Buckets"]]
-        self.assertEqual(len(buckets), 6)
+        self.assertEqual(len(buckets), 7)
         for bucket in buckets:
             with self.subTest(bucket=bucket):
                 closed = s3.get_public_access_block(Bucket=bucket)["PublicAccessBlockConfiguration"]

@@ -5,7 +5,7 @@ import re
 import unittest
 
 PLATFORM = pathlib.Path(__file__).resolve().parents[2] / "platform"
-STACKS = ["vpc", "s3", "iam", "etcd", "worker", "admiral", "alarms", "applications", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53"]
+STACKS = ["vpc", "s3", "iam", "etcd", "worker", "admiral", "alarms", "applications", "backups", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53"]
 NODE_STACKS = ["etcd", "worker", "admiral"]
 FOLDERS = [path for kind in ("stacks", "modules") for path in sorted((PLATFORM / kind).iterdir())]
 BLOCK = re.compile(r'^(variable|output) "([^"]+)" \{\n(.*?)^\}', re.MULTILINE | re.DOTALL)
@@ -83,7 +83,7 @@ class FilesTest(unittest.TestCase):
                          [("cluster_name", '"@CLUSTER_NAME@"'), ("region", '"@REGION@"'),
                           ("allow_ssh_cidr", '"@ALLOW_SSH_CIDR@"'), ("internal_domain", '"@CLUSTER_NAME@.internal"'),
                           ("container_network", '"@CONTAINER_NETWORK@"'), ("load_balancer_tls_policy", '"@TLS_POLICY@"'),
-                          ("protect_data", '"@PROTECT_DATA@"')])
+                          ("protect_data", '"@PROTECT_DATA@"'), ("backups", '"@BACKUPS@"')])
 
 
 if __name__ == "__main__":

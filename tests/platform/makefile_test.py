@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 MAKEFILE = pathlib.Path(__file__).resolve().parents[2] / "platform" / "cluster" / "Makefile"
-STACKS = ["admiral", "alarms", "applications", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "etcd", "https", "iam", "mine", "rds", "route53", "s3", "vpc", "worker"]
+STACKS = ["admiral", "alarms", "applications", "backups", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "etcd", "https", "iam", "mine", "rds", "route53", "s3", "vpc", "worker"]
 STAND_IN = '#!/bin/sh\necho "$@" >>"$CALLS"\n'
 
 

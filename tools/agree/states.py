@@ -20,6 +20,7 @@ STACKS = (
     "route53",
     "cloudtrail",
     "alarms",
+    "backups",
     "applications",
     "efs",
     "rds",

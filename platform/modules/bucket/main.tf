@@ -1,10 +1,12 @@
 # A private bucket: versioned, encrypted, closed to the public, and reachable over TLS only.
 resource "aws_s3_bucket" "this" {
+  region        = var.region
   bucket        = var.name
   force_destroy = var.force_destroy
 }
 
 resource "aws_s3_bucket_versioning" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.id
 
   versioning_configuration {
@@ -13,6 +15,7 @@ resource "aws_s3_bucket_versioning" "this" {
 }
 
 resource "aws_s3_bucket_server_side_encryption_configuration" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.id
 
   rule {
@@ -25,6 +28,7 @@ resource "aws_s3_bucket_server_side_encryption_configuration" "this" {
 }
 
 resource "aws_s3_bucket_public_access_block" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.id
 
   block_public_acls       = true
@@ -34,6 +38,7 @@ resource "aws_s3_bucket_public_access_block" "this" {
 }
 
 resource "aws_s3_bucket_policy" "this" {
+  region = var.region
   bucket = aws_s3_bucket.this.id
 
   policy = jsonencode({
@@ -56,6 +61,7 @@ resource "aws_s3_bucket_policy" "this" {
 resource "aws_s3_bucket_lifecycle_configuration" "this" {
   count = var.noncurrent_days == null ? 0 : 1
 
+  region = var.region
   bucket = aws_s3_bucket.this.id
 
   rule {

@@ -8,6 +8,12 @@ variable "name" {
   }
 }
 
+variable "region" {
+  description = "Region of the bucket. null is the provider's."
+  type        = string
+  default     = null
+}
+
 variable "force_destroy" {
   description = "Whether destroying the bucket also deletes all versions of its objects."
   type        = bool

@@ -31,7 +31,7 @@ locals {
     }
     degraded = {
       metric = "Degraded", comparison = "GreaterThanThreshold", threshold = 0, minutes = 10, missing = "breaching"
-      text   = "An application lacks tasks, or the swarm has no leader."
+      text   = "An application lacks tasks, its backups fail, or the swarm has no leader."
     }
   }
 

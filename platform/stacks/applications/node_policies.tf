@@ -42,6 +42,7 @@ locals {
   etcd_policies_length = sum([
     4681 + 31 * length(var.cluster_name) + 16 * length(var.region) + 32 * local.partition_length,
     length(var.alarm_emails) > 0 ? 172 : 0,
+    var.backups == null ? 0 : 703 + 6 * length(var.cluster_name) + 2 * length(var.region) + 6 * local.partition_length,
   ])
   room_for_databases = 10240 - local.etcd_policies_length
 

@@ -53,6 +53,7 @@ constexpr Command kClusterCommands[] = {
 
 constexpr Command kApplicationCommands[] = {
     {"apps", "Deploy, inspect, roll back or remove applications, and set their secrets", apps_command},
+    {"database", "Restore an RDS server to a point in time", database_command},
     {"elb-name", "Print the DNS names of the load balancers", elb_name_command},
     {"rds-passwords", "Print the database passwords", rds_passwords_command},
 };
@@ -84,8 +85,8 @@ constexpr Command kTerraformCommands[] = {
 };
 
 // The commands whose first argument is a subcommand.
-constexpr std::array<std::string_view, 14> kWithSubcommands = {
-    "alarms", "apps", "backend",  "certs",     "cloudtrail", "config", "etcd",
+constexpr std::array<std::string_view, 15> kWithSubcommands = {
+    "alarms", "apps", "backend",  "certs",     "cloudtrail", "config", "database", "etcd",
     "keys",   "lab",  "metadata", "providers", "session",    "state",  "workspace"};
 
 // The commands that report their work on standard output, with its warnings. All others print a result there.

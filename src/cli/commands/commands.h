@@ -71,6 +71,7 @@ int nodes_command(Context& context, const Arguments& arguments);
 int output_command(Context& context, const Arguments& arguments);
 int permissions_command(Context& context, const Arguments& arguments);
 int providers_command(Context& context, const Arguments& arguments);
+int database_command(Context& context, const Arguments& arguments);
 int rds_passwords_command(Context& context, const Arguments& arguments);
 int etcd_command(Context& context, const Arguments& arguments);
 int roll_command(Context& context, const Arguments& arguments);

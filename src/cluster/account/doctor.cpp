@@ -16,6 +16,7 @@
 #include "cluster/account/doctor_capacity.h"
 #include "cluster/account/https.h"
 #include "cluster/account/listed_applications.h"
+#include "cluster/data_requests.h"
 #include "cluster/images.h"
 
 namespace terrace::cluster {
@@ -55,6 +56,7 @@ class Examination {
     // These stacks are empty unless a value turns them on.
     if (!values.flag("public_https")) stacks_.erase("https");
     if (values.texts("alarm_emails").empty()) stacks_.erase("alarms");
+    if (!wants_backups(values)) stacks_.erase(kBackupsStack);
     if (listed_entries(values).empty()) stacks_.erase(kApplicationsStack);
     if (rds_engines(values).empty()) stacks_.erase("rds");
   }
@@ -524,7 +526,8 @@ class Examination {
     std::vector<Name> names;
     for (const auto& [stack, purpose] :
          {std::pair("s3", "cloudinit"), std::pair("s3", "config"), std::pair("s3", "jenkins"),
-          std::pair("s3", "dockerhub"), std::pair("s3", "logs"), std::pair("cloudtrail", "cloudtrail")}) {
+          std::pair("s3", "dockerhub"), std::pair("s3", "logs"), std::pair("cloudtrail", "cloudtrail"),
+          std::pair("backups", "backups")}) {
       const std::string bucket = values_.bucket(backend_.account_id, purpose);
       names.push_back({stack, "s3", "HeadBucket", {{"Bucket", bucket}}, "bucket " + bucket, ""});
     }

@@ -44,7 +44,7 @@ struct ScopeRow {
   ScopeCondition condition = ScopeCondition::kNone;
 };
 
-constexpr std::string_view kBucketWords = "cloudinit config cloudtrail dockerhub jenkins logs states app-*";
+constexpr std::string_view kBucketWords = "backups cloudinit config cloudtrail dockerhub jenkins logs states app-*";
 constexpr std::string_view kNodeWords = "etcd worker admiral";
 constexpr std::string_view kRoleWords = "etcd worker admiral app-* deploy-*";
 constexpr std::string_view kRoleArn = "iam::{a}:role/{n}";
@@ -165,7 +165,7 @@ constexpr ScopeRow kScopes[] = {
     {"rds", "Databases", "*",
      "rds:{r}:{a}:db:{n} rds:{r}:{a}:subgrp:{n} rds:{r}:{a}:pg:{n} rds:{r}:{a}:snapshot:{n}-final-* "
      "rds:{r}:{a}:pg:default.* rds:{r}:{a}:og:default:*",
-     "postgres mysql rds"},
+     "postgres mysql rds postgres-restored mysql-restored postgres-before-* mysql-before-*"},
     {"route53", "AnyZoneRecords", "ChangeResourceRecordSets", "route53:::hostedzone/*", "", kOwnDomains},
     {"route53", "AnyZone",
      "AssociateVPCWithHostedZone ChangeTagsForResource CreateHostedZone DeleteHostedZone DisableHostedZoneDNSSEC "
@@ -269,6 +269,7 @@ class Scoper {
     for (const std::string& key : split(kReadersKeys, ' ')) objects.merge(scoper.arns("s3:::{b}/" + key, "cloudinit"));
     for (const char* key : {"session-lock.json", "terrace/certs/index.json"})
       objects.merge(scoper.arns(fmt::format("s3:::{{b}}/{}", key), "config"));
+    objects.merge(scoper.arns("s3:::{b}/backups/*", "backups"));
     plain.state_bucket = names_.state_bucket;
     objects.merge(scoper.arns("s3:::{b}/*", "states"));
     return objects;

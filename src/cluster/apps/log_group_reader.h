@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "aws/client.h"
-#include "node/apps/logs.h"
+#include "node/apps/tasks/logs.h"
 
 namespace terrace::cluster {
 

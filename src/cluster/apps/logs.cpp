@@ -30,7 +30,8 @@ class LogListing {
       return show(reader_of(name, sources_.is_in_group(name), {{name, service->desired}}));
     for (const Run& each : app_.runs.value_or(std::vector<Run>())) {
       if (each.id != name) continue;
-      return show(reader_of("run_" + name, sources_.is_in_group(each.service), {{"run_" + name, 1}}));
+      return show(reader_of("run_" + name, each.kind != RunKind::kData && sources_.is_in_group(each.service),
+                            {{"run_" + name, 1}}));
     }
     return show_unreported(name);
   }

@@ -8,7 +8,7 @@
 #include <tuple>
 #include "cluster/apps/apps.h"
 #include "cluster/apps/log_group_reader.h"
-#include "node/apps/logs.h"
+#include "node/apps/tasks/logs.h"
 
 namespace terrace::cluster {
 

@@ -35,6 +35,7 @@ Placeholders placeholders(const NewCluster& cluster) {
           {"\"@CONTAINER_NETWORK@\"", kContainerNetwork},
           {"\"@TLS_POLICY@\"", kTlsPolicy},
           {"\"@PROTECT_DATA@\"", "true"},
+          {"\"@BACKUPS@\"", R"({ schedule = "@daily", keep = 14 })"},
           {"@CLUSTER_NAME@", cluster.name},
           {"@REGION@", cluster.region}};
 }

@@ -40,11 +40,14 @@ int64_t nodes_after(const plan::ResourceChange& change) {
                   lang::number_of(change.after, "max_size", before));
 }
 
+bool renews_nodes(const plan::ResourceChange& change) {
+  const lang::Value refresh = change.after.attribute("instance_refresh");
+  return (refresh.has_content() && refresh.length() > 0) || lang::number_of(change.after, "max_instance_lifetime") > 0;
+}
+
 bool terminates_nodes(const plan::ResourceChange& change) {
   if (change.action != plan::Action::kUpdate) return removes(change);
-  const lang::Value refresh = change.after.attribute("instance_refresh");
-  return nodes_after(change) < lang::number_of(change.before, "desired_capacity") ||
-         (refresh.has_content() && refresh.length() > 0) || lang::number_of(change.after, "max_instance_lifetime") > 0;
+  return nodes_after(change) < lang::number_of(change.before, "desired_capacity") || renews_nodes(change);
 }
 
 bool is_etcd_group(const std::string& stack, const std::string& type) {
@@ -88,6 +91,18 @@ std::vector<std::string> shrinking_groups(const Plans& plans) {
     }
   }
   return names;
+}
+
+std::map<std::string, int64_t> smaller_groups(const Plans& plans) {
+  std::map<std::string, int64_t> sizes;
+  for (const auto& [stack, plan] : plans) {
+    for (const plan::ResourceChange& change : plan->changes) {
+      if (plan->resource_of(change).address.type == "aws_autoscaling_group" && change.action == plan::Action::kUpdate &&
+          terminates_nodes(change) && !renews_nodes(change) && nodes_after(change) > 0)
+        sizes[lang::text_of(change.before, "id")] = nodes_after(change);
+    }
+  }
+  return sizes;
 }
 
 std::string_view data_holder(const std::string& stack, const std::string& type) {

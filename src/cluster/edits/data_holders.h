@@ -36,5 +36,7 @@ bool may_lose_data(const Plans& plans);
 
 // Returns the names of the groups of workers and admiral nodes of which the plans terminate nodes.
 std::vector<std::string> shrinking_groups(const Plans& plans);
+// Returns the new sizes of those that only get smaller, and keep a node.
+std::map<std::string, int64_t> smaller_groups(const Plans& plans);
 
 }  // namespace terrace::cluster

@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <ranges>
 
+#include "cluster/data_requests.h"
 #include "cluster/edits/node_volumes.h"
+#include "cluster/running_versions.h"
 
 namespace terrace::cluster {
 
@@ -40,7 +43,8 @@ std::string vanished_text(const std::vector<DataLoss>& vanished) {
       "same names. If you have a backup, restore it under the old name first, and plan again.";
   if (std::ranges::any_of(vanished, &DataLoss::is_database))
     text +=
-        "\nAn empty database has no logins. Run \"terrace apps secret rotate NAME database_url\" for each of its "
+        "\nFor a database that you have restored, run \"terrace database adopt\". An empty database has no logins. Run "
+        "\"terrace apps secret rotate NAME database_url\" for each of its "
         "applications.";
   return text;
 }
@@ -59,23 +63,62 @@ Status<> review_tainted_etcd(Directory& directory, Losses& losses) {
   return {};
 }
 
+// Returns nullopt if no node of the group has a volume, so that AWS may choose.
+Result<std::optional<SmallerGroup>> choose_leaving_nodes(const Cluster& cluster, const Group& group, int64_t size) {
+  NodeVolumes fixed = TRY(volumes_on(cluster, group.nodes));
+  if (fixed.empty()) return std::optional<SmallerGroup>();
+  NodeVolumes movable = take_movable(fixed, TRY(read_for_guard(cluster, kAppsReport, "which volumes can move")));
+  std::vector<Node> nodes = group.nodes;
+  std::erase_if(nodes, [](const Node& node) { return node.lifecycle.starts_with("Terminat"); });
+  std::ranges::stable_sort(nodes, std::greater(), [&](const Node& node) {
+    return std::tuple(fixed.contains(node.id), movable[node.id].size(), node.in_service());
+  });
+  SmallerGroup smaller{group, size, {}};
+  for (const Node& node : nodes | std::views::drop(size)) smaller.leaving.push_back(node.id);
+  return std::optional(smaller);
+}
+
+// Adds the nodes that the plans may terminate.
+Status<> add_shrinking_groups(Directory& directory, const Effects& effects, Losses& losses, std::vector<Node>& nodes) {
+  const std::vector<std::string> shrinking = shrinking_groups(effects.plans);
+  if (shrinking.empty()) return {};
+  std::map<std::string, int64_t> sizes;
+  if (effects.moves_volumes && wants_backups(directory.values())) sizes = smaller_groups(effects.plans);
+  const std::vector<Group> groups = TRY(directory.groups());
+  for (const Group& group : groups) {
+    if (std::ranges::count(shrinking, group.name) == 0) continue;
+    if (!sizes.contains(group.name)) {
+      nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
+      losses.has_shrinking_group =
+          std::ranges::any_of(effects.plans, [](const auto& each) { return each.second->mode == plan::Mode::kNormal; });
+    } else if (auto smaller = TRY(choose_leaving_nodes(directory.cluster(), group, sizes.at(group.name)))) {
+      std::ranges::copy_if(group.nodes, std::back_inserter(nodes),
+                           [&](const Node& node) { return std::ranges::count(smaller->leaving, node.id) > 0; });
+      losses.smaller.push_back(std::move(*smaller));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Losses> find_losses(Directory& directory, const Effects& effects) {
   Losses losses{.objects = data_losses(effects.plans), .vanished = vanished_holders(effects.plans)};
   std::vector<Node> nodes = effects.terminated;
-  if (const std::vector<std::string> shrinking = shrinking_groups(effects.plans); !shrinking.empty()) {
-    const std::vector<Group> groups = TRY(directory.groups());
-    for (const Group& group : groups) {
-      if (std::ranges::count(shrinking, group.name) > 0)
-        nodes.insert(nodes.end(), group.nodes.begin(), group.nodes.end());
-    }
-    losses.has_shrinking_group =
-        std::ranges::any_of(effects.plans, [](const auto& each) { return each.second->mode == plan::Mode::kNormal; });
-  }
+  TRY(add_shrinking_groups(directory, effects, losses, nodes));
   std::erase_if(nodes, [](const Node& node) { return node.role == "etcd"; });  // they run no tasks
-  if (!nodes.empty()) losses.volumes = TRY(volumes_on(directory.cluster(), nodes));
+  if (nodes.empty()) return losses;
+  losses.volumes = TRY(volumes_on(directory.cluster(), nodes));
+  // Nothing is moved off the nodes of a group that AWS chooses from, or that is destroyed.
+  if (losses.volumes.empty() || !effects.moves_volumes || losses.has_shrinking_group) return losses;
+  losses.moved =
+      take_movable(losses.volumes, TRY(read_for_guard(directory.cluster(), kAppsReport, "which volumes can move")));
   return losses;
+}
+
+std::string move_list(const NodeVolumes& moved) {
+  return "These volumes move to other nodes. Their services stop while the last changes are copied.\n" +
+         volume_lines(moved);
 }
 
 std::string loss_list(const Losses& losses) {
@@ -89,6 +132,7 @@ std::string loss_list(const Losses& losses) {
 Diagnostics loss_warnings(const Losses& losses, bool destroys) {
   Diagnostics diagnostics;
   if (!losses.vanished.empty()) diagnostics.warning("Data is gone", vanished_text(losses.vanished));
+  if (!losses.moved.empty()) diagnostics.warning("This plan moves volumes", move_list(losses.moved));
   if (!losses.deletes_data()) return diagnostics;
   const std::string advice = destroys ? "" : keeping_advice(losses.objects);
   diagnostics.warning("This plan deletes data",

@@ -10,6 +10,15 @@ namespace terrace::cluster {
 struct Effects {
   Plans plans;
   std::vector<Node> terminated = {};  // by the operation itself, as in a roll
+  bool moves_volumes =
+      false;  // the operation first takes them off those nodes, and chooses the nodes of a smaller group
+};
+
+// A group that keeps the nodes with the most volumes.
+struct SmallerGroup {
+  Group group;
+  int64_t size = 0;
+  std::vector<std::string> leaving;  // instances
 };
 
 struct Losses {
@@ -17,6 +26,8 @@ struct Losses {
   NodeVolumes volumes = {};
   bool has_shrinking_group = false;     // then only some of the volumes may be lost
   std::vector<DataLoss> vanished = {};  // deleted outside of terrace
+  NodeVolumes moved = {};               // instead of being lost
+  std::vector<SmallerGroup> smaller = {};
 
   bool deletes_data() const { return !objects.empty() || !volumes.empty(); }
   bool empty() const { return !deletes_data() && vanished.empty(); }
@@ -27,6 +38,9 @@ Result<Losses> find_losses(Directory& directory, const Effects& effects);
 
 // Returns the indented lines that name what is deleted.
 std::string loss_list(const Losses& losses);
+// Returns a sentence, and indented lines that name the volumes.
+std::string move_list(const NodeVolumes& moved);
+
 // Returns the warnings that end a plan.
 Diagnostics loss_warnings(const Losses& losses, bool destroys);
 

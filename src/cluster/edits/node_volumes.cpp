@@ -44,11 +44,28 @@ Result<NodeVolumes> volumes_on(const Cluster& cluster, const std::vector<Node>& 
       volumes[instance].merge(names);
   }
   for (auto& [instance, names] : repairs.value_or(RepairRecord()).volumes) volumes[instance].merge(names);
+  if (report && report->data) {
+    for (const auto& [instance, names] : report->data->obsolete)
+      std::erase_if(volumes[instance],
+                    [&, &obsolete = names](const std::string& name) { return obsolete.contains(name); });
+  }
   NodeVolumes found;
   for (const Node& node : nodes) {
-    if (volumes.contains(node.id) && !node.lifecycle.starts_with("Terminat")) found[node.id] = volumes.at(node.id);
+    if (!volumes[node.id].empty() && !node.lifecycle.starts_with("Terminat")) found[node.id] = volumes.at(node.id);
   }
   return found;
+}
+
+NodeVolumes take_movable(NodeVolumes& volumes, const std::optional<AppsReport>& report) {
+  NodeVolumes movable;
+  if (!report || !report->data) return movable;
+  for (const VolumeReport& each : report->data->volumes) {
+    const auto own = volumes.find(each.instance);
+    if (!each.is_movable || own == volumes.end() || own->second.erase(each.name) == 0) continue;
+    movable[each.instance].insert(each.name);
+    if (own->second.empty()) volumes.erase(own);
+  }
+  return movable;
 }
 
 std::string volume_lines(const NodeVolumes& volumes) {

@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/account/listed_applications.h"
+#include "cluster/data_requests.h"
 #include "lang/members.h"
 
 namespace terrace::cluster {
@@ -19,13 +20,15 @@ namespace {
 
 // On demand, with Linux, in us-east-1, from https://aws.amazon.com/ec2/pricing/on-demand/, /ebs/pricing/,
 // /vpc/pricing/, /elasticloadbalancing/pricing/, /route53/pricing/, /secrets-manager/pricing/,
-// /cloudwatch/pricing/ and /rds/postgresql/pricing/.
+// /cloudwatch/pricing/, /s3/pricing/ and /rds/postgresql/pricing/.
 constexpr double kHours = 730;
 constexpr double kAddressHour = 0.005;
 constexpr double kNatHour = 0.045;
 constexpr double kBalancerHour = 0.025;
 constexpr double kApplicationBalancerHour = 0.0225;
-constexpr double kDiskMonth = 0.08;   // a GiB of gp3
+constexpr double kDiskMonth = 0.08;     // a GiB of gp3
+constexpr double kObjectMonth = 0.023;  // a GiB in S3
+constexpr double kRegionTransfer = 0.02;
 constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
@@ -215,6 +218,7 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
   Calculator calculator(values, has_certificate, running);
   std::vector<std::string> attached = values.texts("admiral_load_balancers");
   if (values.number("admiral_size", "desired", 1) == 0) attached.clear();
+  costs.has_backups = wants_backups(values) && std::ranges::count(names, kBackupsStack) > 0;
   for (const std::string& name : names) {
     const double dollars = calculator.cost_of(name);
     if (dollars <= 0) continue;
@@ -239,6 +243,10 @@ std::string costs_text(const Costs& costs) {
         "\nThe load balancer of {} costs ${:.0f} of that and has no nodes behind it. It serves admiral nodes once "
         "admiral_load_balancers has \"{}\".",
         each.stack, each.dollars, each.stack.substr(4));
+  if (costs.has_backups)
+    text += fmt::format(
+        "\nBackups cost ${} a month for each GiB that they store, and ${} for each GiB sent to another region.",
+        kObjectMonth, kRegionTransfer);
   if (costs.has_unlimited_credits)
     text += "\nA busy burstable node costs up to $37 more per vCPU, unless cpu_credits is \"standard\".";
   return text;

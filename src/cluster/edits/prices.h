@@ -21,7 +21,8 @@ struct Costs {
   std::vector<StackCost> stacks;            // those with a fixed cost, apart from storage and traffic
   std::vector<std::string> no_prices;       // instance types without a price; their disks still count
   std::vector<StackCost> unused_balancers;  // those of `stacks` whose load balancer has no nodes
-  bool has_unlimited_credits = false;       // a node is burstable, and billed for its extra CPU time
+  bool has_backups = false;
+  bool has_unlimited_credits = false;  // a node is burstable, and billed for its extra CPU time
 
   double total() const;
 };

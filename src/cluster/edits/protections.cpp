@@ -14,10 +14,10 @@
 #include "base/text.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/edits/uses.h"
+#include "cluster/state_edit.h"
 #include "lang/members.h"
 #include "records/catalog.h"
 #include "state/address.h"
-#include "state/session.h"
 
 namespace terrace::cluster {
 
@@ -229,24 +229,12 @@ Task<Status<aws::ApiError>> unprotect_databases(aws::Backend& backend, std::vect
 
 // Returns false if the state has none of the buckets.
 bool set_force_destroy(state::State& state, const std::vector<Protection>& protections) {
-  bool changed = false;
-  for (auto& [address, resource] : state.resources) {
-    if (address.mode != state::Mode::kManaged || address.type != "aws_s3_bucket") continue;
-    for (auto& [key, instance] : resource.instances) {
-      if (!instance.current) continue;
-      nlohmann::ordered_json attributes = checked_json<nlohmann::ordered_json>(instance.current->attributes);
-      const bool is_meant = std::any_of(protections.begin(), protections.end(), [&](const Protection& each) {
-        return each.kind == Protection::Kind::kBucket && attributes.value("bucket", "") == each.id;
-      });
-      if (!is_meant) continue;
-      attributes["force_destroy"] = true;
-      auto object = std::make_shared<state::Object>(*instance.current);
-      object->attributes = json_text(attributes);
-      instance.current = std::move(object);
-      changed = true;
-    }
-  }
-  return changed;
+  return edit_objects(state, "aws_s3_bucket", [&](nlohmann::ordered_json& attributes) {
+    attributes["force_destroy"] = true;
+    return std::ranges::any_of(protections, [&](const Protection& each) {
+      return each.kind == Protection::Kind::kBucket && attributes.value("bucket", "") == each.id;
+    });
+  });
 }
 
 // Returns false if the state has none of the shared objects.
@@ -263,24 +251,6 @@ bool forget_shared_objects(state::State& state, const std::vector<Protection>& p
   return changed;
 }
 
-Task<Diagnostics> edit_protections(state::StateSession& session, const std::vector<Protection>& protections,
-                                   std::optional<Duration> lock_timeout) {
-  Diagnostics diagnostics;
-  if (lock_timeout) {
-    std::string operation = "OperationTypeApply";
-    diagnostics = co_await session.lock(std::move(operation), *lock_timeout);
-  }
-  if (diagnostics.has_errors()) co_return diagnostics;
-  Diagnostics opened = co_await session.open();
-  diagnostics.append(std::move(opened));
-  if (diagnostics.has_errors()) co_return diagnostics;
-  const bool has_forgotten = forget_shared_objects(session.edit(), protections);
-  if (!set_force_destroy(session.edit(), protections) && !has_forgotten) co_return diagnostics;
-  Diagnostics saved = co_await session.save();
-  diagnostics.append(std::move(saved));
-  co_return diagnostics;
-}
-
 }  // namespace
 
 Status<> remove_protections(Directory& directory, const std::vector<Protection>& protections,
@@ -293,12 +263,10 @@ Status<> remove_protections(Directory& directory, const std::vector<Protection>&
       stacks[each.stack].push_back(each);
   }
   for (const auto& [stack, own] : stacks) {
-    RootState root = directory.root_state(stack);
-    TRY(shown_unless(root.open()));
-    state::StateSession session(root.store(), directory.files, directory.loop, directory.random);
-    Diagnostics diagnostics = directory.loop.run(edit_protections(session, own, lock_timeout));
-    diagnostics.append(directory.loop.run(session.unlock()));
-    TRY(directory.reporter.check(diagnostics));
+    TRY(edit_state(directory, stack, lock_timeout, [&kept = own](state::State& state) {
+      const bool has_forgotten = forget_shared_objects(state, kept);
+      return set_force_destroy(state, kept) || has_forgotten;
+    }));
   }
   return {};
 }

@@ -114,6 +114,30 @@ Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plan
   return diagnostics;
 }
 
+Diagnostics refuse_renamed_database(const Plans& plans) {
+  Diagnostics diagnostics;
+  if (!plans.contains("rds")) return diagnostics;
+  const plan::Plan& plan = *plans.at("rds");
+  for (const plan::ResourceChange& change : plan.changes) {
+    if (plan.resource_of(change).address.type != "aws_db_instance" || !change.before.has_content() ||
+        !change.after.has_content())
+      continue;
+    const std::string now = lang::text_of(change.before, "identifier"), own = lang::text_of(change.after, "identifier");
+    const auto name = plan.variables.find("cluster_name");
+    // An operator who edits the identifier in the stack wants the new name.
+    if (now == own || name == plan.variables.end() ||
+        own != name->second.value.as_string() + "-" + lang::text_of(change.after, "engine"))
+      continue;
+    diagnostics.error(
+        fmt::format("The database {} has been renamed", own),
+        fmt::format("The server in the state is now called {0}, as after a restore. This plan would give it its "
+                    "name back. Nothing was changed.\n\nTo use the server that is now called {1}, run \"terrace "
+                    "database adopt\". If there is none, rename the one that you want to {1} first.",
+                    now, own));
+  }
+  return diagnostics;
+}
+
 Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans& plans) {
   Diagnostics diagnostics;
   for (const auto& [stack, plan] : plans) {

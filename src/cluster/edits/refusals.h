@@ -15,6 +15,9 @@ namespace terrace::cluster {
 Diagnostics refuse_conflicts(const stacks::StackGraph& stacks, const Plans& plans,
                              const std::vector<StackObject>& objects, std::vector<const Use*> conflicts);
 
+// Returns an error if a server of the stack rds has another name than its own, as after a restore by hand.
+Diagnostics refuse_renamed_database(const Plans& plans);
+
 // Returns an error if the plans give a database a size to which AWS cannot change it.
 Diagnostics refuse_storage_change(const stacks::StackGraph& stacks, const Plans& plans);
 

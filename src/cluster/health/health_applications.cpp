@@ -100,15 +100,20 @@ class AppJudge {
         {warning_code::kCrashLoop, "keeps crashing"},
         {warning_code::kIsolated, "has tasks on an isolated node"},
         {warning_code::kNoServers, "is not reached by all proxies"},
-        {warning_code::kOneNode, "depends on one node"}};
+        {warning_code::kOneNode, "depends on one node"},
+        {warning_code::kStopped, "is stopped"},
+        {warning_code::kVolumeLost, "has lost a volume"}};
     for (const auto& [code, cause] : service.warnings) {
       const auto known = kPredicates.find(code);
       add(Level::kWarning, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
+      if (code == warning_code::kVolumeLost) problems_.back().command = "terrace apps restore " + app_.name;
     }
     if (!service.volume_loss.empty())
       add(Level::kWarning, "app_volume_empty", "has started without its data",
-          service.volume_loss +
-              " Restore it. The next deploy, rollback or scale of the application clears this warning.");
+          fmt::format(
+              "{} If \"terrace apps backups {}\" lists a backup, you can restore it. The next deploy, rollback or "
+              "scale of the application clears this warning.",
+              service.volume_loss, app_.name));
     if (!service.hosts.empty() && service.desired == 0)
       add(Level::kNotice, "app_scaled_to_zero", "has no task for " + service.hosts.front(),
           service.name + " has 0 replicas, so its requests get 503.");
@@ -138,6 +143,44 @@ void add_swarm_messages(Level level, const char* code, const char* summary, std:
     problems.push_back({level, HealthArea::kApplications, code, summary, sentence, "terrace apps"});
 }
 
+void add_backup_problems(const DataReport& data, std::vector<Problem>& problems) {
+  for (const DataProblem& each : data.problems) {
+    const std::string of = each.app.empty() ? "" : " of " + each.app;
+    Problem problem{Level::kWarning, HealthArea::kApplications,
+                    each.code,       fmt::format("The backups{} are failing", of),
+                    each.cause,      "terrace apps backup " + each.app};
+    if (each.code == data_code::kOverdue) problem.summary = fmt::format("A backup{} is overdue", of);
+    if (each.code == data_code::kDamaged) {
+      problem.summary = fmt::format("The backups{} may be damaged", of);
+      problem.command = "terrace apps backup -check " + each.app;
+    }
+    if (each.app.empty()) problem.command = "terrace plan backups";
+    problems.push_back(std::move(problem));
+  }
+  std::set<std::string> bare;
+  std::string app;  // the first that a backup would help
+  for (const VolumeReport& volume : data.volumes) {
+    if (volume.backed_up != 0 || volume.is_lost) continue;
+    bare.insert(volume.name);
+    if (app.empty() && volume.is_supported) app = volume.app;
+  }
+  if (!bare.empty())
+    problems.push_back(
+        {Level::kNotice, HealthArea::kApplications, "backup_none",
+         bare.size() == 1 ? fmt::format("The volume {} has no backup", *bare.begin())
+                          : fmt::format("{} volumes have no backup", bare.size()),
+         !data.has_backups
+             ? "The cluster takes no backups. Set backups in cluster.tfvars, and run \"terrace up backups\"."
+             : "A volume is lost with its node. Backups cover named volumes, but no bind mounts.",
+         data.has_backups && !app.empty() ? "terrace apps backup " + app : "terrace apps volumes"});
+  if (!data.unsealed.empty())
+    problems.push_back(
+        {Level::kNotice, HealthArea::kApplications, "backup_unsealed",
+         "The backups can be read only with a key in the cluster's region",
+         "Once the cluster has a root CA, each application's next backup stores its password for certs/.",
+         "terrace certs create"});
+}
+
 }  // namespace
 
 std::vector<Problem> application_problems(const HealthFacts& facts, const AppsReport& report) {
@@ -150,6 +193,7 @@ std::vector<Problem> application_problems(const HealthFacts& facts, const AppsRe
   for (const Group& group : facts.groups) {
     for (const Node& node : group.nodes) judged.insert({node_down_text(node.id, false), node_down_text(node.id, true)});
   }
+  if (report.data) add_backup_problems(*report.data, problems);
   std::vector<std::string> news, failures;
   for (const std::string& sentence : report.problems) {
     if (!judged.contains(sentence)) (is_only_news(sentence) ? news : failures).push_back(sentence);

@@ -7,6 +7,7 @@
 #include "cluster/etcd/etcd_data.h"
 #include "cluster/may_change.h"
 #include "cluster/nodes/roll_effects.h"
+#include "cluster/nodes/volume_moves.h"
 
 namespace terrace::cluster {
 
@@ -118,9 +119,14 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
   ClusterLock lock(directory.cluster(), directory.reporter);
   TRY(lock.acquire("autorepair replace"));
   const RepairView view = TRY(check_replaceable(directory, id));
-  const Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}}));
+  const bool has_target = std::ranges::any_of(view.facts.groups, [&](const Group& group) {
+    return group.role != "etcd" &&
+           std::ranges::any_of(group.nodes, [&](const Node& node) { return node.id != id && node.in_service(); });
+  });
+  const Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}, has_target}));
   TRY(require_consent(directory.values(), losses, consent, "replacement"));
   if (!losses.empty()) directory.reporter.say("This replacement deletes data.\n" + loss_list(losses));
+  if (!losses.moved.empty()) directory.reporter.say(move_list(losses.moved));
   const std::string loss = "Its disks are deleted.";
   if (!consent.auto_approve) {
     TRY(lock.confirm({"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id),
@@ -128,6 +134,7 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
     TRY(may_change(directory));  // the question may have been open for long
     TRY(check_replaceable(directory, id));
   }
+  TRY(move_volumes_off(directory.cluster(), directory.reporter, &lock, losses, {id}, consent.allow_data_loss));
   TRY(directory.reporter.check_interrupt());
   TRY(terminate_node(directory.cluster(), id, false));
   directory.reporter.say(fmt::format("{} is terminating, and its group launches a new node. {}", id, loss));

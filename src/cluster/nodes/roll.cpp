@@ -6,8 +6,10 @@
 #include "aws/provider/advice.h"
 #include "base/age.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/data_requests.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/nodes/roll_observer.h"
+#include "cluster/nodes/volume_moves.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -62,7 +64,11 @@ class Roll {
     TRY(effects_.check_architecture(view_.group));
     NodeVolumes volumes;
     if (role_ != "etcd") volumes = TRY(effects_.volumes_on(outdated));
-    report_plan(outdated, volumes);
+    const bool has_target = surge_of(view_) > 0 || view_.group.nodes.size() > 1;
+    const NodeVolumes moved = has_target ? take_movable(volumes, apps_) : NodeVolumes();
+    if (has_target)
+      moves_.emplace(cluster_, reporter_, Losses{.volumes = volumes, .moved = moved}, options_.allow_data_loss);
+    report_plan(outdated, volumes, moved);
     if (options_.dry_run) return {};
     if (outdated.empty() && step.kind == Kind::kDone) return finish();
     if (!outdated.empty()) TRY(get_approval(outdated.size(), volumes));
@@ -81,6 +87,7 @@ class Roll {
                        "To list all nodes, run \"terrace nodes\".");
     observer_.update(view_, facts);
     configurations_ = std::move(facts.configurations);
+    apps_ = std::move(facts.apps);
     return {};
   }
 
@@ -139,7 +146,7 @@ class Roll {
     return is_older ? "older configuration" : "-all";
   }
 
-  void report_plan(const std::vector<Node>& outdated, const NodeVolumes& volumes) {
+  void report_plan(const std::vector<Node>& outdated, const NodeVolumes& volumes, const NodeVolumes& moved) {
     const Group& group = view_.group;
     std::vector<std::string> ids;
     std::vector<std::vector<std::string>> rows = {{"ID", "ADDRESS", "ZONE", "AGE", "WHY"}};
@@ -154,14 +161,19 @@ class Roll {
                                     {"desired", group.desired},
                                     {"outdated", ids}};
     if (!volumes.empty()) event["volumes"] = volumes;
+    if (!moved.empty()) event["moved_volumes"] = moved;
     if (outdated.empty())
       return reporter_.event(event, options_.dry_run ? fmt::format("All nodes of {} are up to date.", group.name) : "");
     reporter_.event(event, fmt::format("{} of {} nodes of {} {}:\n", outdated.size(), group.nodes.size(), group.name,
                                        options_.back ? "will be rolled back" : "are out of date"));
     reporter_.table(std::move(rows));
-    if (!volumes.empty())
-      reporter_.say("This roll deletes data. The tasks then start with empty volumes.\n" +
-                    loss_list({.volumes = volumes}));
+    if (!moved.empty()) reporter_.say(move_list(moved));
+    if (volumes.empty()) return;
+    const char* after =
+        wants_backups(cluster_.values)
+            ? "A task whose volume has a backup then waits for a restore, and others start empty."
+            : "The tasks then start with empty volumes. To move them instead, set backups in cluster.tfvars.";
+    reporter_.say(fmt::format("This roll deletes data. {}\n{}", after, loss_list({.volumes = volumes})));
   }
 
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
@@ -263,10 +275,19 @@ class Roll {
     }
   }
 
+  // Returns a wait in place of the step while volumes move, or have yet to leave its nodes.
+  Result<RollStep> after_moves(RollStep step) {
+    if (!moves_) return step;
+    DataRequest where;
+    for (const Node& node : outdated_nodes(view_)) where.avoided.insert(node.id);
+    std::string why = TRY(moves_->step(apps_, step.instances, std::move(where)));
+    return why.empty() ? step : RollStep{Kind::kWait, {}, std::move(why), 0, moves_->awaits_job()};
+  }
+
   Result<Poll> take_step() {
     if (std::exchange(has_stepped_, true)) TRY(refresh());
-    const RollStep step = next_roll_step(view_);
     TRY(lock_.renew());
+    const RollStep step = TRY(after_moves(next_roll_step(view_)));
     if (step.kind == Kind::kDone) return Poll::kDone;
     if (step.kind == Kind::kRefuse) return refusal(step);
     TRY(hold_auto_repair());
@@ -395,6 +416,8 @@ class Roll {
   RollObserver observer_;
   RollView view_;
   std::vector<Configuration> configurations_;
+  std::optional<AppsReport> apps_;
+  std::optional<VolumeMoves> moves_;
   RollRecord record_;
   std::optional<Launch> before_;  // of the old nodes, if it differs from the new
   WaitOptions wait_{.max_interval = kMaxRollPollInterval};

@@ -122,6 +122,7 @@ Diagnostics refuse_order(const StackOrders& orders, const std::string& stack) {
 
 Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const std::vector<std::string>& selected) {
   Diagnostics diagnostics = check_networks(plans);
+  diagnostics.append(refuse_renamed_database(plans));
   diagnostics.append(refuse_storage_change(directory.stacks(), plans));
   if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(directory, plans));
   const bool concerns_nodes = any_change(plans, may_concern_nodes);

@@ -31,6 +31,9 @@ constexpr OptInValue kOptInValues[] = {
      "Load balancers keep accepting TLS 1.0. To require TLS 1.2, set load_balancer_tls_policy in cluster.tfvars."},
     {"protect_data", "\"@PROTECT_DATA@\"", "false",
      "A run with -auto-approve can still delete data. To prevent that, set protect_data = true in cluster.tfvars."},
+    {"backups", "\"@BACKUPS@\"", "null",
+     "Applications get no backups, and their volumes don't move with a roll. To change that, set backups in "
+     "cluster.tfvars."},
     {"internal_domain", "\"@CLUSTER_NAME@.internal\"", "\"cluster.local\"",
      "The internal domain stays cluster.local, which systemd-resolved can't resolve. To change the domain, set "
      "internal_domain in cluster.tfvars."},

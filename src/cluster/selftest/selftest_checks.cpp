@@ -45,7 +45,7 @@ SelftestChecks::SelftestChecks(const Host& host, SelftestCluster& cluster, std::
     : host_(host), cluster_(cluster), app_{std::move(image), !is_emulated(cluster.aws())}, timeout_(timeout) {}
 
 std::vector<std::string> SelftestChecks::stacks() {
-  return {"vpc", "s3", "iam", "etcd", "worker", "route53", "elb-ci", "rds"};
+  return {"vpc", "s3", "iam", "etcd", "worker", "backups", "route53", "elb-ci", "rds"};
 }
 
 std::span<const SelftestChecks::Check> SelftestChecks::checks() {
@@ -68,6 +68,7 @@ std::span<const SelftestChecks::Check> SelftestChecks::checks() {
       {"load-balancer", &SelftestChecks::load_balancer, false},
       {"databases", &SelftestChecks::databases, false},
       {"task-database", &SelftestChecks::task_database, false},
+      {"task-backup", &SelftestChecks::task_backup, false},
       {"second-plan", &SelftestChecks::second_plan, false},
   };
   return kChecks;
@@ -429,6 +430,15 @@ CheckResult SelftestChecks::task_database() {
   if (!was_created("rds")) return {CheckResult::Outcome::kLeftOut, "The stack rds was not created"};
   if (auto failure = deploy_listed(true)) return *failure;
   return passed("The swarm's leader created a database and a login, and a container gets their URL");
+}
+
+CheckResult SelftestChecks::task_backup() {
+  if (!was_created("rds")) return {CheckResult::Outcome::kLeftOut, "The stack rds was not created"};
+  const std::string timeout = fmt::format("-timeout={}s", whole_seconds(timeout_));
+  if (auto failure = succeeds({"apps", "backup", timeout, kListedSelftestApp})) return *failure;
+  if (auto failure = succeeds({"apps", "restore", timeout, "-auto-approve", "-skip-backup", kListedSelftestApp}))
+    return *failure;
+  return passed("restic saved a dump of that database in the backup bucket, and a restore loaded it");
 }
 
 CheckResult SelftestChecks::second_plan() {

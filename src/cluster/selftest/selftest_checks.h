@@ -56,6 +56,7 @@ class SelftestChecks {
   CheckResult load_balancer();
   CheckResult databases();
   CheckResult task_database();
+  CheckResult task_backup();
   CheckResult second_plan();
 
   // These return the failed check, or nullopt on success.

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cluster/child.h"
 #include "cluster/console.h"
+#include "cluster/data_requests.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/parameters.h"
 #include "cluster/secrets/certificates.h"
@@ -17,6 +18,7 @@
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
 #include "lang/quote.h"
+#include "node/apps/data/backup_keys.h"
 #include "node/apps/state/parameters.h"
 #include "node/apps/versions/stack_settings.h"
 
@@ -211,7 +213,8 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   if (!text || text->find("\ncluster_name = " + lang::quoted_literal(values_.name)) == std::string::npos)
     return failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
   // The command of a killed self-test may still be saving its states.
-  const std::vector<std::string> take_down = {"down", "-auto-approve", "-force", "-lock-timeout=15m", "all"};
+  const std::vector<std::string> take_down = {"down", "-auto-approve", "-force", "-lock-timeout=15m",
+                                              "all",  kBackupsStack};
   CommandRun down = run(take_down);
   // If states were lost, `down` fails or leaves their objects.
   const auto left = host_.loop.run(find_leftovers(*backend_, values_.name));
@@ -223,7 +226,7 @@ std::optional<CheckResult> SelftestCluster::destroy() {
 
 // Deletes what `down` leaves, and waits until AWS lists nothing of the cluster.
 Status<> SelftestCluster::remove_rest() {
-  for (const std::string& name : {etcd_ca_parameter(values_.name),
+  for (const std::string& name : {etcd_ca_parameter(values_.name), node::backup_key_parameter(values_.name),
                                   node::secret_parameter(values_.name, kListedSelftestApp, node::kDatabaseSecret)})
     TRY(as_step("Deleting the parameter " + name, host_.loop.run(remove_parameter(*backend_, name))));
   WaitOptions wait{.interval = kLeftoverPause, .timeout = kLeftoverTimeout};

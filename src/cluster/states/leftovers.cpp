@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/secrets/stored_key.h"
+#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -83,6 +84,10 @@ Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, c
     const std::string name = text_at(each, "Name");
     if (name == etcd_ca_parameter(cluster))
       text += fmt::format("  the etcd CA in the Parameter Store, {}. To delete it:\n    terrace certs delete\n", name);
+    else if (name == node::backup_key_parameter(cluster))
+      text += fmt::format(
+          "  the key of the backups in the Parameter Store. To delete it:\n    aws ssm delete-parameter {} --name {}\n",
+          aws_options, name);
     else
       commands += fmt::format("    aws ssm delete-parameter {} --name {}\n", aws_options, name);
   }

@@ -35,6 +35,8 @@ Applications::Applications(const Parts& parts)
                      "",
                      parts.client.config().endpoint_url,
                      {"", parts.settings.shared_folder}}}),
+      data_({parts.loop, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_, observed_,
+             desired_, volumes_, runs_, parts.log, parts.hurry}),
       database_effects_({parts.client, parts.store, parts.processes, parts.random, *parts.activity, parts.settings,
                          join_path(parts.root, "run/docker.sock")}),
       databases_(parts.loop, parts.store, database_effects_, parts.log),
@@ -70,6 +72,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     repository_.reset();
     volumes_.reset();
     runs_.reset();
+    data_.reset();
     databases_.reset();
     publisher_.reset();
   }
@@ -77,6 +80,7 @@ Task<void> Applications::reconcile(bool became_leader) {
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
     runs_.expect_requests();
+    data_.expect_requests();
     databases_.expect_requests();
     logs_.start();
     logins_.reset();
@@ -86,6 +90,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.
   co_await run_reading_stage("reading the runs", runs_.load());
+  co_await run_reading_stage("reading the jobs on data", data_.load());
   co_await run_stage("reading the workers' reports", observed_.read_reports(etcd_, endpoint_));
   // What Docker says during a step is outdated when that step has ended.
   const bool was_busy = deployer_.is_busy();
@@ -98,7 +103,10 @@ Task<void> Applications::reconcile(bool became_leader) {
   rebalancer_.observe();
   routes_.observe();
   co_await run_stage("checking Docker's gossip", gossip_.observe());
-  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe());
+  const std::function<bool(const VolumeHome&)> can_return = [this](const VolumeHome& home) {
+    return data_.can_return(home);
+  };
+  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(can_return));
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     co_await change_applications(was_busy);
   } else if (unreadable_.empty() && !(desired_.error() && needs_operator(*desired_.error()))) {
@@ -108,9 +116,12 @@ Task<void> Applications::reconcile(bool became_leader) {
 }
 
 Task<void> Applications::change_applications(bool was_busy) {
-  if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile());
+  if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile(data_));
+  if (runs_.is_loaded() && data_.is_loaded() && stacks_.is_current())
+    co_await run_stage("the jobs on data", data_.reconcile(was_busy));
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
-  if (!was_busy && stacks_.is_current()) co_await run_stage("the applications", deployer_.reconcile(runs));
+  if (!was_busy && stacks_.is_current())
+    co_await run_stage("the applications", deployer_.reconcile(runs, data_.held_apps()));
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
@@ -171,6 +182,7 @@ AppsReport Applications::report() const {
   rebalancer_.add_to(report);
   routes_.add_to(report);
   gossip_.add_to(report);
+  data_.add_to(report);
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().domain;
   add_unreadable(report);

@@ -1,11 +1,12 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// announces and checks the routes, manages databases, deploys, starts runs, keeps tasks with their volumes, rebalances,
-// scales the workers and publishes the status.
+// announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps tasks with
+// their volumes, rebalances, scales the workers and publishes the status.
 #pragma once
 
 #include <functional>
 #include <string>
 
+#include "node/apps/data/data_keeper.h"
 #include "node/apps/deploy/deployer.h"
 #include "node/apps/deploy/repository_sync.h"
 #include "node/apps/log_responder.h"
@@ -78,6 +79,7 @@ class Applications {
   Deployer deployer_;
   LoginUpdater logins_;
   RunKeeper runs_;
+  DataKeeper data_;
   NodeDatabases database_effects_;
   DatabaseKeeper databases_;
   Rebalancer rebalancer_;

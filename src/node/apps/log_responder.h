@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/loop.h"
-#include "node/apps/logs.h"
 #include "node/apps/state/observed_state.h"
+#include "node/apps/tasks/logs.h"
 #include "records/bucket_store.h"
 
 namespace terrace::node {

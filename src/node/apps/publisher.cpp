@@ -33,11 +33,20 @@ void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<
     const auto service = std::ranges::find(app.services, home.service, &ServiceView::name);
     if (home.app != app.name || service == app.services.end()) continue;
     if (!home.loss.empty()) service->volume_loss = home.loss;
+    if (home.awaits_restore && !home.volumes.empty() && service->running < service->desired) {
+      service->why = fmt::format("waiting for a restore of {}, which was on the terminated node {}",
+                                 fmt::join(home.volumes, ", "), fmt::join(home.gone, ", "));
+      service->warnings[warning_code::kVolumeLost] = fmt::format(
+          "{} does not start without its data. To restore it, run \"terrace apps restore {}\". To start with an empty "
+          "volume, run \"terrace apps volumes delete {}\".",
+          home.service, app.name, *home.volumes.begin());
+    }
     if (service->phase != ServicePhase::kStarting || service->running >= service->desired) continue;
     for (const std::string& instance : home.instances) {
       if (home.gone.empty() && !schedulable.contains(instance))
         service->why = fmt::format(
-            "waiting for the node {0}, which has {1}. To start without that data, run \"terrace autorepair replace "
+            "waiting for the node {0}, which has {1}. To give up that node and its data, run \"terrace autorepair "
+            "replace "
             "{0}\"",
             instance, fmt::join(home.volumes, ", "));
     }

@@ -11,12 +11,33 @@ namespace terrace::node {
 namespace {
 
 constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";
+constexpr Duration kVolumeSizeInterval = std::chrono::minutes(1);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
 
 }  // namespace
 
+Task<void> WorkerReporter::watch_volumes() {
+  while (true) {
+    const Duration began = parts_.loop.clock().monotonic();
+    const Status<> measured = co_await catch_exceptions(measure_volumes());
+    warnings_.check("measuring the volumes", measured);
+    // Docker walks through all files.
+    Duration pause = std::max(kVolumeSizeInterval, 100 * (parts_.loop.clock().monotonic() - began));
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
+Task<Status<>> WorkerReporter::measure_volumes() {
+  const std::string path = "/system/df?type=volume&verbose=1";
+  const DockerEngine::Response usage = co_await parts_.docker.get(path);
+  if (!usage.ok()) co_return Failure{usage.error().message};
+  report_.volumes = volume_sizes(*usage);
+  co_return Status<>();
+}
+
 Task<void> WorkerReporter::run() {
+  parts_.loop.spawn(watch_volumes());
   while (true) {
     const Status<> read = co_await catch_exceptions(read_exits());
     warnings_.check("listing the exited tasks", read);

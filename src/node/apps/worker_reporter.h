@@ -33,6 +33,8 @@ class WorkerReporter {
 
  private:
   Task<Status<>> read_exits();
+  Task<void> watch_volumes();
+  Task<Status<>> measure_volumes();
   Task<Status<>> write();
 
   Parts parts_;

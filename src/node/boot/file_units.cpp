@@ -22,6 +22,7 @@ constexpr std::array kUnitSettings = {
     UnitSetting{"/etc/systemd/network/", "systemd-networkd.service", true},
     UnitSetting{"/etc/tmpfiles.d/", "systemd-tmpfiles-setup.service", true},
     UnitSetting{"/etc/systemd/system/terrace-data.target", "terrace-data.target", true},
+    UnitSetting{"/etc/systemd/system/var-lib-docker-volumes.mount", "var-lib-docker-volumes.mount", true},
     UnitSetting{"/etc/terrace/etcd.env", kEtcdImageUnit, false},
     UnitSetting{"/etc/terrace/pull-etcd-image", kEtcdImageUnit, false},
     UnitSetting{"/etc/terrace/connect-flannel", "flannel.service", false},

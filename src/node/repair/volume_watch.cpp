@@ -15,7 +15,6 @@ using Json = nlohmann::json;
 constexpr Duration kUnlistedTimeout = std::chrono::minutes(30);  // until an instance's volumes are forgotten
 constexpr Duration kInstanceKept = std::chrono::hours(24);       // so that the record does not bring them back
 constexpr size_t kMaxVolumeNames = 5;                            // for each node; one is enough to protect it
-constexpr size_t kMaxVolumeNameBytes = 100;
 
 bool is_local_volume(const Json& mount) {
   const Json& driver = object_at(object_at(mount, "VolumeOptions"), "DriverConfig");
@@ -38,6 +37,7 @@ bool is_on_disk(const std::string& path) {
 
 std::set<std::string> data_mounts(const Json& spec) {
   std::set<std::string> names;
+  if (object_at(object_at(spec, "ContainerSpec"), "Labels").contains(kDataRunLabel)) return names;
   for (const Json& mount : list_at(object_at(spec, "ContainerSpec"), "Mounts")) {
     const std::string type = text_at(mount, "Type");
     const bool is_bind = type.empty() || type == "bind";

@@ -24,6 +24,10 @@ struct SwarmSurvey {
   NodeVolumes volumes;
 };
 
+// The label of a container that copies or deletes the volumes of an application. It leaves no data of its own.
+inline constexpr const char* kDataRunLabel = "terrace.data-run";
+inline constexpr size_t kMaxVolumeNameBytes = 100;  // longer names are cut
+
 // Returns the local volumes and the writable bind mounts in a task's spec, or in a service's TaskTemplate.
 std::set<std::string> data_mounts(const nlohmann::json& spec);
 

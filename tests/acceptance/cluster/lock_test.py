@@ -23,6 +23,8 @@ CHANGES = [
     "roll -auto-approve -all worker",
     "etcd restore -auto-approve",
     "autorepair replace -auto-approve i-1",
+    "database restore -auto-approve",
+    "database adopt -auto-approve",
     "certs create",
     "certs renew",
     "certs delete -auto-approve",
@@ -31,6 +33,7 @@ CHANGES = [
 ]
 OTHERS = {
     "apps remove": "the swarm leader puts requests in order",
+    "apps restore": "the same as apps remove",
     "refresh": "data_loss_test.py has it, with shared states",
     "upgrade": "it changes only files",
     "selftest": "it has a cluster of its own",

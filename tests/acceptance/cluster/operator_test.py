@@ -376,14 +376,15 @@ class LockTest(Operator):
         "autorepair pause": [], "autorepair resume": [], "autorepair replace": ["i-0123456789abcdef0"],
         "apps deploy": ["apps/registry"], "apps rollback": ["registry"], "apps scale": ["registry", "registry=2"], "apps remove": ["registry"],
         "apps secret": ["set", "registry", "TOKEN"], "apps login": ["docker.io", "ada"], "apps logout": ["docker.io"],
-        "alarms test": [], "apps run": ["registry", "registry"],
+        "alarms test": [], "apps run": ["registry", "registry"], "database restore": [], "database adopt": [],
+        "apps backup": ["registry"], "apps restore": ["registry"], "apps volumes": ["delete", "registry_data"],
     }
     KEEPING = {
         "new", "upgrade", "dashboard", "doctor", "init", "get", "validate", "plan", "status", "nodes", "ssh", "menu", "console", "elb-name", "fmt", "force-unlock", "graph", "image", "import",
         "lab", "machines", "output", "permissions", "providers", "rds-passwords", "show", "state", "taint", "untaint", "vpc-id", "version", "workspace",
         "backend show", "certs show", "cloudtrail show", "config show", "config diff", "etcd status", "etcd members", "etcd snapshots", "etcd backup", "keys exists",
         "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs", "apps check",
-        "autorepair status", "selftest", "keys fetch", "certs fetch", "apps exec", "alarms list",
+        "autorepair status", "selftest", "keys fetch", "certs fetch", "apps exec", "alarms list", "apps backups",
     }
 
     def commands(self):

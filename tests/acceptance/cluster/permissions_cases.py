@@ -117,6 +117,13 @@ class Scene:
         key = self.terrace(DEPLOYMENT).environment["AWS_ACCESS_KEY_ID"]
         self.client("iam").delete_access_key(UserName=DEPLOYMENT, AccessKeyId=key)
 
+    def delete_earlier_server(self) -> None:
+        rds = self.client("rds")
+        for server in rds.describe_db_instances()["DBInstances"]:
+            if "-before-" in (name := server["DBInstanceIdentifier"]):
+                rds.modify_db_instance(DBInstanceIdentifier=name, DeletionProtection=False)
+                rds.delete_db_instance(DBInstanceIdentifier=name, SkipFinalSnapshot=True)
+
     def close(self) -> None:
         self.cleanups.close()
 
@@ -160,7 +167,7 @@ def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, st
 def on_terminal(_: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
     with contextlib.closing(menu_test.Terminal(terrace.directory, terrace.environment)) as terminal:
         terminal.keys(f"{terrace.program} {line}; echo code $? of it", "Enter")
-        screen = terminal.until("16 of 16")
+        screen = terminal.until("17 of 17")
         terminal.keys("q")
         terminal.until("code 0 of it")
         return 0, screen
@@ -229,6 +236,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("vpc-id"),
     reads("elb-name elb-ci"),
     Case("rds-passwords"),
+    Case("database restore -auto-approve", prints="The earlier server stays"),
+    Case("database adopt -auto-approve"),
+    Scene.delete_earlier_server,
     reads("alarms list", prints="harbor-quorum"),
     Scene.report_quorum,
     Case("alarms test"),
@@ -272,6 +282,10 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("up -auto-approve -wait -timeout=0s worker", codes=(1,), prints="The end of the console"),
     reads("dashboard worker", run=in_browser),
     reads("menu", run=on_terminal),
+    reads("apps volumes"),
+    Case("apps backups shop", prints="has no backups"),
+    Case("apps restore -auto-approve shop", codes=(1,), prints="has no backup"),
+    Case("apps backup -detach shop"),
     Case("apps remove -auto-approve -detach shop"),
     Case("apps secret remove shop token"),
     Case("apps secret rotate shop database_url", codes=(1,), prints="manages no database"),

@@ -14,7 +14,7 @@ CONFIG = f"{world.ACCOUNT}-harbor-config"
 DENIED = 403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>"
 SAMPLES = world.ROOT / "tests/fixtures/records"
 # Their readers delete them or check them by other means.
-PASSING = re.compile(r".*/(requests|answers)/.*|.*(?<!\.json)$")
+PASSING = re.compile(r".*/(requests|answers|jobs)/.*|.*(?<!\.json)$")
 SHOWN_AT_ONCE = 8
 
 

@@ -85,7 +85,7 @@ class RequestsTest(unittest.TestCase):
         counted = self.plan_requests("all")
         print("all stacks:", sum(counted.values()), "requests:", dict(counted))
         self.assert_batched(counted)
-        self.assertLessEqual(without_lookups(counted), 92, counted)
+        self.assertLessEqual(without_lookups(counted), 102, counted)
 
     def test_two_hundred_subnets_and_rules_cost_no_more(self):
         name = next(line.split('"')[3] for file in (self.cluster.directory / "stacks" / "vpc").glob("*.tf")

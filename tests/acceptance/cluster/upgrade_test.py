@@ -71,6 +71,7 @@ class Upgrade(unittest.TestCase):
         # An existing cluster keeps its names and TLS versions, still runs no containers, and needs no new flag.
         expected = new.pop(values).decode().replace('"harbor.internal"', '"cluster.local"')
         expected = expected.replace("protect_data = true", "protect_data = false")
+        expected = expected.replace('backups = { schedule = "@daily", keep = 14 }', "backups = null")
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
             expected = expected.replace(f'"{value}"', "null")
         self.assertEqual(upgraded.pop(values).decode(), expected)

@@ -49,6 +49,10 @@ CASES = {
     "allow_ssh_cidr": values('["203.0.113.0/24", "192.0.2.1/32"]', "[]", '["198.51.100.7/32", "10.0.0.0/8"]'),
     "allowed_account_ids": values(f'["{world.ACCOUNT}"]'),
     "applications": [Edit("{ shop = { database = true, bucket = true } }", given=(MAY_DELETE,), back_loses=RIGHTS)],
+    "backups": [
+        Edit('{ schedule = "30 3 * * 1-5", keep = 3, max_pause = 10 }'),
+        Edit("null", given=(MAY_DELETE,), loses=RIGHTS),
+    ],
     "apps_branch": values('"release/2"'),
     "apps_repository": values("null", f'"s3://{world.ACCOUNT}-harbor-config/apps/"'),
     "buckets_force_destroy": values("true"),

@@ -203,7 +203,7 @@ class AppsController : public testing::Test {
   Task<void> settle() { co_await loop_.sleep(seconds(1)); }
   void deploy_pass() {
     refresh_after(minutes(1));
-    EXPECT_TRUE(loop_.run(deployer_.reconcile(nullptr)).ok());
+    EXPECT_TRUE(loop_.run(deployer_.reconcile(nullptr, {})).ok());
     loop_.run(settle());
     EXPECT_FALSE(deployer_.is_busy());
   }
@@ -411,7 +411,7 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   request("shop", "v1");
   refresh_after(seconds(0));
   fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"theirs", 7};
-  EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr)).ok());
+  EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr, {})).ok());
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
   EXPECT_EQ(fake_.etcd.begin()->second.text, "theirs");

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
-#include "node/apps/logs.h"
 #include "node/apps/state/report.h"
+#include "node/apps/tasks/logs.h"
 #include "node/apps/versions/repository.h"
 
 namespace terrace::node {

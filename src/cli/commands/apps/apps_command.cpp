@@ -137,17 +137,24 @@ constexpr Command kAppsSubcommands[] = {
     {"run", "Run a one-off task of a service", apps_run_command},
     {"exec", "Open a shell in a running task", apps_exec_command},
     {"secret", "Set, list, rotate or remove secrets", apps_secret_command},
+    {"backup", "Back up an application now, or check its backups", apps_backup_command},
+    {"backups", "List the backups of an application", apps_backups_command},
+    {"restore", "Replace an application's data by a backup", apps_restore_command},
+    {"volumes", "List all local volumes, or delete one", apps_volumes_command},
     {"login", "Store the password of a private registry", apps_login_command},
     {"logout", "Remove the password of a private registry", apps_logout_command},
 };
 
 }  // namespace
 
-void AppsCommand::add_wait_flags() {
+void AppsCommand::add_wait_flags(Duration usual) {
+  const int64_t minutes = whole_seconds(usual) / 60;
+  timeout = usual;
   flags_.boolean("detach", &detach, "Don't wait for the result.");
   flags_.boolean("json", &json, "Print the result as JSON.");
   flags_.duration("timeout", &timeout, "DURATION",
-                  "How long to wait. The change continues in the cluster after that. Defaults to 10m.");
+                  fmt::format("How long to wait. The change continues in the cluster after that. Defaults to {}.",
+                              minutes < 60 ? fmt::format("{}m", minutes) : fmt::format("{}h", minutes / 60)));
 }
 
 std::optional<int> AppsCommand::parse(const Arguments& arguments) {
@@ -182,10 +189,14 @@ Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) c
   return context_.exit_code(cluster::report_outcome(apps, request, **ended, !json));
 }
 
-int apps_command(Context& context, const Arguments& arguments) {
+bool has_no_subcommand(const Arguments& arguments) {
   const bool wants_help =
       !arguments.empty() && (arguments[0] == "-help" || arguments[0] == "--help" || arguments[0] == "-h");
-  if (arguments.empty() || (arguments[0].starts_with('-') && !wants_help)) return list_apps(context, arguments);
+  return arguments.empty() || (arguments[0].starts_with('-') && !wants_help);
+}
+
+int apps_command(Context& context, const Arguments& arguments) {
+  if (has_no_subcommand(arguments)) return list_apps(context, arguments);
   return run_subcommand(context, "apps", "The cluster's applications: folders with a Compose file.", kAppsSubcommands,
                         arguments);
 }

@@ -17,7 +17,7 @@ class AppsCommand {
   AppsCommand(Context& context, Flags& flags) : context_(context), flags_(flags) {}
 
   // Adds -detach, -json and -timeout.
-  void add_wait_flags();
+  void add_wait_flags(Duration usual = std::chrono::minutes(10));
   // Adds -cluster, and parses. An exit code means that the command is over.
   std::optional<int> parse(const Arguments& arguments);
 
@@ -39,12 +39,15 @@ class AppsCommand {
   std::optional<std::string> cluster_name;
   bool detach = false;
   bool json = false;
-  Duration timeout = std::chrono::minutes(10);
+  Duration timeout{0};
 
  private:
   Context& context_;
   Flags& flags_;
 };
+
+// Returns whether the arguments are those of a group's default command.
+bool has_no_subcommand(const Arguments& arguments);
 
 int apps_check_command(Context& context, const Arguments& arguments);
 int apps_deploy_command(Context& context, const Arguments& arguments);
@@ -57,5 +60,9 @@ int apps_exec_command(Context& context, const Arguments& arguments);
 int apps_secret_command(Context& context, const Arguments& arguments);
 int apps_login_command(Context& context, const Arguments& arguments);
 int apps_logout_command(Context& context, const Arguments& arguments);
+int apps_backup_command(Context& context, const Arguments& arguments);
+int apps_backups_command(Context& context, const Arguments& arguments);
+int apps_restore_command(Context& context, const Arguments& arguments);
+int apps_volumes_command(Context& context, const Arguments& arguments);
 
 }  // namespace terrace::cli

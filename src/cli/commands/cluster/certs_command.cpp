@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
+#include "cli/run/cluster/passphrase.h"
 #include "cli/views/table.h"
 #include "cluster/secrets/cluster_certificates.h"
 
@@ -14,24 +15,6 @@ using cluster::CertificateReport;
 using cluster::CertificateState;
 using cluster::LocalCopy;
 using cluster::Published;
-
-constexpr const char* kPassphraseVariable = "TERRACE_CA_PASSPHRASE";
-
-Result<std::string> ask_passphrase(Context& context, bool is_new) {
-  if (const std::string& set = context.environment.get(kPassphraseVariable); !set.empty()) return set;
-  if (!context.terminal.input_is_terminal())
-    return cluster::refuse(
-        "The CA passphrase is missing",
-        fmt::format("The CA keys are encrypted with it. Set {}, or run the command in a terminal and enter it there.",
-                    kPassphraseVariable));
-  std::optional<std::string> first =
-      context.terminal.read_secret(is_new ? "New passphrase for the CA keys: " : "Passphrase for the CA keys: ");
-  std::optional<std::string> again = first && is_new ? context.terminal.read_secret("Repeat the passphrase: ") : first;
-  if (!first || !again) return cluster::refuse("No passphrase entered", "Nothing was changed.");
-  if (*first != *again)
-    return cluster::refuse("The passphrases do not match", "Nothing was changed. Run the same command again.");
-  return *first;
-}
 
 void print_certificates_json(Context& context, const cluster::ClusterCertificates& certs,
                              const std::string& cluster_name) {

@@ -7,12 +7,14 @@
 #include <filesystem>
 
 #include "apply/directory_view.h"
+#include "aws/objects.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/run_flags.h"
 #include "cli/run/signals.h"
 #include "cli/run/stacks/cluster_run.h"
+#include "cluster/data_requests.h"
 #include "cluster/edits/protections.h"
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
@@ -30,10 +32,26 @@ class Down {
   int run(const Arguments& names, Listing listing) {
     const int code = take_down(names, listing);
     if (code == 0 && !flags_.json) print_snapshots(snapshots_);
+    if (code == 0 && keeps_backups_)
+      access_.reporter.note(
+          fmt::format("The backups stay in the bucket {}. To delete them, run \"terrace down -force {}\".",
+                      access_.bucket("backups"), cluster::kBackupsStack));
     return code;
   }
 
  private:
+  // "all" does not include a bucket with backups. A saved plan has shown its stacks.
+  Result<bool> has_backups_to_keep(const ClusterRun& run) {
+    const std::string stack = cluster::kBackupsStack;
+    if (flags_.saved != nullptr || std::ranges::count(names_, stack) > 0 ||
+        std::ranges::count(run.selected(), stack) == 0 || !access_.was_created(stack))
+      return false;
+    TRY(access_.connect());
+    return !TRY(access_.query("Listing the backups",
+                              aws::list_objects(access_.aws(), access_.bucket("backups"), kAppBackup.prefix())))
+                .empty();
+  }
+
   int take_down(const Arguments& names, Listing listing) {
     names_ = names.empty() ? Arguments{"all"} : names;
     std::vector<cluster::Protection> protections;
@@ -42,6 +60,10 @@ class Down {
       ClusterRun shown(context_, access_, flags_);
       if (!choose_stacks(context_, access_, shown, flags_, names) || !context_.check(access_.check_session_lock()))
         return 1;
+      const Result<bool> keeps_backups = has_backups_to_keep(shown);
+      if (!shown.check(keeps_backups.ok() ? Status<>() : Failure{keeps_backups.error()})) return 1;
+      keeps_backups_ = *keeps_backups;
+      if (keeps_backups_) shown.leave_out(cluster::kBackupsStack);
       if (!flags_.json) context_.show(cluster::check_states_are_shared(access_, shown.selected(), Severity::kWarning));
       shown.plan("OperationTypeApply");
       int code = shown.show_plans(listing);
@@ -58,6 +80,7 @@ class Down {
     // Plan again, now that the protections are removed.
     ClusterRun again(context_, access_, flags_);
     if (!again.find(names, true)) return 1;
+    if (keeps_backups_) again.leave_out(cluster::kBackupsStack);
     again.inherit_approval();
     again.plan("OperationTypeApply");
     const std::set<std::string> now = destroyed_by(again);
@@ -159,6 +182,7 @@ class Down {
   Signals signals_;
   ClusterAccess access_;
   std::optional<cluster::ClusterLock> lock_;
+  bool keeps_backups_ = false;
   Arguments names_;  // as given on the command line
   std::vector<std::string> snapshots_;
 };
@@ -215,7 +239,7 @@ int down_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("down [options] [STACK...|all]",
               "Destroys stacks and the stacks that depend on them. Lists everything that will be destroyed and asks "
-              "for confirmation.");
+              "for confirmation. A bucket with backups stays, unless you name the stack backups.");
   run.add_to(flags, false, true);
   flags.boolean("force", &force,
                 "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");

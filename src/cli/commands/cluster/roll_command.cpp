@@ -35,7 +35,8 @@ int roll_command(Context& context, const Arguments& arguments) {
   Duration timeout{-1};
   Flags flags("roll [options] ROLE",
               "Replaces the nodes of a role that have an old launch template or configuration. A new node is started "
-              "first, and an old one is terminated when the new one is ready. Nodes that don't work are replaced "
+              "first, and an old one is terminated when the new one is ready. Its volumes move before that. Nodes that "
+              "don't work are replaced "
               "first. etcd's members are replaced one at a time, never below the quorum. If the first new node does "
               "not become ready, the role is rolled back to the previous image and configuration. After an "
               "interruption, run the same command again to continue.");
@@ -48,7 +49,8 @@ int roll_command(Context& context, const Arguments& arguments) {
                 "changed, so the next apply restores the new ones.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
   flags.boolean("allow-data-loss", &options.allow_data_loss,
-                "In a cluster with protect_data, let -auto-approve replace nodes with volumes of applications.");
+                "Go on if a volume fails to move. In a cluster with protect_data, also let -auto-approve delete "
+                "volumes that can't move.");
   flags.integer("max-surge", &max_surge, "N",
                 "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. For etcd, always 1 "
                 "with a single member and otherwise 0.");

@@ -135,13 +135,17 @@ bool LabBoot::prepare() {
   return !error || context_.refuse("Cannot write the lab's files", scripts + ": " + error.message());
 }
 
-bool LabBoot::make_image(const std::string& image, const std::string& program, const std::string& archive) {
+bool LabBoot::make_image(const std::string& image, const std::vector<std::string>& programs,
+                         const std::string& archive) {
   const std::string scripts = lab::scripts_folder(lab_.directory());
   const Status<FileError> written = lab::write_scripts(context_.files, scripts);
   if (!written.ok()) return context_.refuse("Cannot write the lab's files", written.error().message);
   const std::string log = scripts + "/image.log";
-  if (run_on_host({scripts + "/program-image", image, archive, program}, log)) return true;
-  return !interrupts_.noted() && context_.refuse("Cannot build an image of " + program, end_of_log(context_, log, 5));
+  std::vector<std::string> command = {scripts + "/program-image", image, archive};
+  command.insert(command.end(), programs.begin(), programs.end());
+  if (run_on_host(command, log)) return true;
+  return !interrupts_.noted() &&
+         context_.refuse("Cannot build an image of " + programs.front(), end_of_log(context_, log, 5));
 }
 
 bool LabBoot::kvm_works() {

@@ -18,8 +18,8 @@ class LabBoot {
 
   // Changes nothing. `needs_pinned_etcd`: the lab must have the version of etcd that a new cluster runs.
   bool check(bool needs_pinned_etcd);
-  // Writes an archive of an image that has only a program of this machine. This works for every kind of node.
-  bool make_image(const std::string& image, const std::string& program, const std::string& archive);
+  // Writes an archive of an image that has only these programs of this machine. This works for every kind of node.
+  bool make_image(const std::string& image, const std::vector<std::string>& programs, const std::string& archive);
   // Writes the scripts into the lab's directory, and builds the stand-in unless the user's cache has it.
   bool prepare();
   // Tries to boot a kernel with KVM, and says which way the machines will run. It is no error if that fails.

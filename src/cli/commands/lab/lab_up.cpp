@@ -20,6 +20,7 @@
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
+#include "node/apps/data/data_runs.h"
 #include "node/database/postgres.h"
 #include "node/proxy/proxy.h"
 
@@ -60,6 +61,7 @@ struct LabUpOptions {
   int workers = 1;
   bool containers = false;
   bool https = false;
+  bool backups = false;
   bool empty = false;
   std::vector<std::string> preload;
   lab::EmulatorOptions emulator;
@@ -113,6 +115,9 @@ bool are_valid(Context& context, const LabUpOptions& options) {
   if (options.https && !options.containers)
     return context.refuse("-https needs -containers",
                           "The load balancer forwards requests to the containers of applications.");
+  if (options.backups && !options.containers)
+    return context.refuse("-backups needs -containers",
+                          "restic runs in containers, next to the applications' volumes.");
   if (options.emulator.applications && (!options.containers || options.boots()))
     return context.refuse("-applications needs -containers, and does not work with -systemd or -machines",
                           "Add -containers, and leave out -systemd and -machines.");
@@ -141,10 +146,7 @@ class Up {
     if (!check()) return 1;
     if (!make_directory()) return 1;
     print_versions();
-    if (options_.https &&
-        !add_image(node::kDefaultProxyImage, find_program(context_.environment.get("PATH"), "haproxy")))
-      return 1;
-    if (options_.emulator.applications && !add_image(node::kDefaultPsqlImage, find_psql(context_))) return 1;
+    if (!add_images()) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
     if (interrupts_.noted() || !start_hub()) return 1;
@@ -196,6 +198,9 @@ class Up {
         !has_tools(
             {"haproxy"},
             "With -https, HAProxy runs as the load balancer and the workers' proxy. Install Debian's package haproxy."))
+      return false;
+    if (options_.backups &&
+        !has_tools({"restic", "busybox"}, "With -backups the lab runs restic 0.18 or later, and BusyBox."))
       return false;
     constexpr const char* kForApplications =
         "With -applications the lab runs ECR and PostgreSQL. Install Debian's packages docker-registry and postgresql.";
@@ -273,11 +278,24 @@ class Up {
     return true;
   }
 
-  // Lets a program of this machine stand in for an image that nodes pull.
-  bool add_image(const std::string& image, const std::string& program) {
+  bool add_images() {
+    const auto on_path = [&](const char* name) { return find_program(context_.environment.get("PATH"), name); };
+    if (options_.https && !add_image(node::kDefaultProxyImage, {on_path("haproxy")})) return false;
+    if (options_.backups && !add_image(node::kDefaultResticImage, {on_path("restic"), on_path("busybox")}))
+      return false;
+    if (!options_.emulator.applications) return true;
+    std::vector<std::string> clients = {find_psql(context_)};
+    const std::string folder = directory_of(clients.front());
+    if (options_.backups)
+      clients.insert(clients.end(), {folder + "/pg_dump", folder + "/pg_restore", on_path("busybox")});
+    return add_image(node::kDefaultPsqlImage, clients);
+  }
+
+  // Lets programs of this machine stand in for an image that nodes pull.
+  bool add_image(const std::string& image, const std::vector<std::string>& programs) {
     options_.preload.push_back(
-        fmt::format("{}/{}.tar", preload_folder(), std::filesystem::path(program).filename().string()));
-    return boot_.make_image(image, program, options_.preload.back());
+        fmt::format("{}/{}.tar", preload_folder(), std::filesystem::path(programs.front()).filename().string()));
+    return boot_.make_image(image, programs, options_.preload.back());
   }
 
   bool start_hub() {
@@ -361,6 +379,7 @@ class Up {
     const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
     if (options_.containers || text.find("container_network") != std::string::npos)
       text = with_value(text, "container_network", network);
+    if (!options_.backups) text = with_value(text, "backups", "null");
     if (options_.https) text = with_value(with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
     const Status<FileError> written = context_.files.write_atomic(path, text);
     if (!written.ok()) return context_.refuse("Cannot write the lab's cluster.tfvars", written.error().message);
@@ -478,6 +497,8 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   flags.boolean("applications", &options.emulator.applications,
                 "Emulate ECR, RDS's PostgreSQL and EFS for listed applications, with this machine's docker-registry "
                 "and PostgreSQL. Needs -containers.");
+  flags.boolean("backups", &options.backups,
+                "Back up and move the applications' data, with this machine's restic. Needs -containers.");
   options.nodes.add_to(flags);
   flags.text("image", &options.image, "FILE",
              "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to an image built from Debian.");

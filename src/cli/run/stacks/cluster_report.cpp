@@ -13,6 +13,7 @@
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/table.h"
+#include "cluster/data_requests.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/edits/node_changes.h"
 #include "cluster/edits/prices.h"
@@ -286,7 +287,7 @@ bool ClusterRun::approved() {
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false")));
   const auto approve = [&]() -> Status<> {
-    const cluster::Losses losses =
+    const cluster::Losses& losses = losses_ =
         TRY(cluster::review_losses(access_, effects(), {flags_.auto_approve, flags_.allows_data_loss()}));
     tell(first_stack(), cluster::loss_warnings(losses, flags_.destroy));
     if (flags_.auto_approve) return {};
@@ -314,7 +315,10 @@ cluster::Question ClusterRun::plain_question() const {
 }
 
 void ClusterRun::show_remaining() {
-  if (runs_.size() < access_.stacks().order().size() || !context_.check(access_.connect())) return;
+  const auto is_left_out = [&](const std::string& name) {
+    return !runs_.contains(name) && name != cluster::kBackupsStack;
+  };
+  if (std::ranges::any_of(access_.stacks().order(), is_left_out) || !context_.check(access_.connect())) return;
   const auto remaining = context_.loop.run(cluster::remaining_text(access_.aws(), access_.values()));
   std::string text = remaining ? *remaining
                                : fmt::format("  perhaps a key pair and parameters, which could not be listed: {}\n",

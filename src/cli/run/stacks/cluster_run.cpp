@@ -9,6 +9,7 @@
 #include "base/own_process.h"
 #include "cli/run/variable_questions.h"
 #include "cli/views/apply_text.h"
+#include "cluster/nodes/volume_moves.h"
 #include "cluster/run/state_checks.h"
 
 namespace terrace::cli {
@@ -140,6 +141,10 @@ bool ClusterRun::makes_nothing_twice() {
 int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& lock) {
   if (has_changes() && !is_approved_ && !approved()) return 1;
   if (lock && !check(lock->renew())) return 1;
+  if (!losses_.smaller.empty() &&
+      !check(cluster::shrink_groups(access_.cluster(), access_.reporter, lock ? &*lock : nullptr, losses_,
+                                    flags_.allows_data_loss())))
+    return 1;
   signals.is_changing = true;
   progress_ = std::make_unique<Progress>(context_);
   begun_ = context_.clock.monotonic();

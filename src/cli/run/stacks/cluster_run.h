@@ -96,7 +96,7 @@ class ClusterRun final : public cluster::StacksRun {
   // Prints the error or the diagnostics. Returns whether there is no error.
   bool check_all(const Result<Diagnostics>& outcome);
   schema::ProviderRegistry& registry(const std::string& name);
-  cluster::Effects effects() const { return {plans(), nodes_to_roll_}; }
+  cluster::Effects effects() const { return {plans(), nodes_to_roll_, !flags_.destroy}; }
   cluster::Question plain_question() const;
   // The stack under whose name the diagnostics of the whole run appear.
   const std::string& first_stack() const { return selected_.empty() ? runs_.begin()->first : selected_.front(); }
@@ -122,6 +122,7 @@ class ClusterRun final : public cluster::StacksRun {
   Context& context_;
   ClusterAccess& access_;
   RunFlags flags_;
+  cluster::Losses losses_;  // as approved
   apply::InputFiles inputs_;
   Providers providers_;
   StackErrors errors_;

@@ -112,14 +112,14 @@ Task<void> Deployer::record_good_version(std::string app, std::string version) {
   if (marked.ok()) marked_[app] = version;
 }
 
-Task<Status<>> Deployer::reconcile(const RunBook* runs) {
+Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> held) {
   if (is_busy_) co_return Status<>();
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
   for (const std::string& app : names) {
     note_missing_record(app);
-    if (has_lost_listing(app) || has_lost_record(app)) continue;
+    if (held.contains(app) || has_lost_listing(app) || has_lost_record(app)) continue;
     co_await keep_running_images(app);
     AppView view;
     view.name = app;

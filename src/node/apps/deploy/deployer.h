@@ -32,8 +32,8 @@ class Deployer {
         hurry_(std::move(hurry)) {}
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
-  // `runs` is null while the runs are unknown.
-  Task<Status<>> reconcile(const RunBook* runs);
+  // `runs` is null while the runs are unknown. The `held` applications are left as they are.
+  Task<Status<>> reconcile(const RunBook* runs, std::set<std::string> held);
   bool is_busy() const { return is_busy_; }
   // Adds why applications are left as they are.
   void add_to(AppsReport& report) const;

@@ -397,6 +397,7 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
   for (const Json& service : docker.services) {
     const auto addition = all.find(name_in_stack(service));
     if (addition == all.end() || text_at(spec_labels(service), kStackLabel) != app) continue;
+    if (spec_labels(service).contains(kStoppedLabel)) continue;  // the deploy must start it
     const bool gets_hold = !addition->second.constraints.empty() && number_at(spec_labels(service), kHeldLabel) == 0;
     if ((gets_hold || restarts_for_login(service, docker.tasks)) && lock_of(service) == addition->second.lock)
       addition->second.spared = text_at(spec_labels(service), kFingerprintLabel);

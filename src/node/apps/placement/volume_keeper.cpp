@@ -15,7 +15,7 @@ Task<std::set<std::string>> VolumeKeeper::gone_instances() {
   co_return gone_.observe(policy_, ledger_, **listing, std::move(terminated));
 }
 
-Task<Status<>> VolumeKeeper::observe() {
+Task<Status<>> VolumeKeeper::observe(std::function<bool(const VolumeHome&)> can_return) {
   if (!stored_.is_loaded()) {
     const Status<> loaded = co_await stored_.load();
     if (!loaded.ok() && loaded.error().code == Error::kDamaged) is_loaded_ = false;
@@ -27,9 +27,14 @@ Task<Status<>> VolumeKeeper::observe() {
   const std::set<std::string> gone = co_await gone_instances();
   std::map<std::string, std::string> requests;
   for (const auto& [app, record] : observed_.records()) requests[app] = record.request;
-  ledger_ = next_ledger(ledger_, observed_.docker(), gone, requests);
+  ledger_ = next_ledger(ledger_, observed_.docker(), gone, requests, can_return);
   if (ledger_ == stored_.value()) co_return Status<>();
   co_return co_await stored_.update(ledger_);
+}
+
+Task<Status<>> VolumeKeeper::replace(VolumeLedger ledger) {
+  ledger_ = std::move(ledger);
+  return stored_.update(ledger_);
 }
 
 Task<Status<>> VolumeKeeper::reconcile() {

@@ -17,8 +17,10 @@ class VolumeKeeper {
                Log& log)
       : store_(store), groups_(groups), docker_(docker), observed_(observed), log_(log) {}
 
-  // Brings the ledger up to date with the observed state.
-  Task<Status<>> observe();
+  // Brings the ledger up to date with the observed state. `can_return` is as in next_ledger().
+  Task<Status<>> observe(std::function<bool(const VolumeHome&)> can_return);
+  // Stores a ledger in which volumes have moved, or are no more.
+  Task<Status<>> replace(VolumeLedger ledger);
   // Holds and releases services.
   Task<Status<>> reconcile();
   // Discards the cache.

@@ -9,6 +9,7 @@
 #include "base/json_fields.h"
 #include "node/apps/confinement/confinement.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/tasks/service_labels.h"
 
 namespace terrace::node {
 
@@ -73,8 +74,10 @@ Task<Status<>> RunKeeper::delete_recorded_requests() {
   co_return Status<>();
 }
 
-RunView RunKeeper::view() const {
-  RunView view{whole_seconds(parts_.clock.wall()), parts_.swarm(), {}, run_tasks(parts_.observed.docker()), requests_};
+RunView RunKeeper::view(const DataRuns& data) const {
+  RunView view{whole_seconds(parts_.clock.wall()),  parts_.swarm(), {},
+               run_tasks(parts_.observed.docker()), requests_,      data.wanted_runs()};
+  const std::set<std::string> held = data.held_apps();
   for (const auto& [name, record] : parts_.observed.records()) {
     if (record.phase == AppPhase::kRemoving) continue;
     RunApp& app = view.apps[name];
@@ -84,7 +87,8 @@ RunView RunKeeper::view() const {
       if (each.version == app.version) app.services[each.name] = {each.schedule, whole_seconds(each.timeout)};
     }
     // A new swarm lacks the services until they are deployed again.
-    app.is_settled = has_ended(record.phase) && (!app.services.empty() || record.phase == AppPhase::kFailed);
+    app.is_settled =
+        has_ended(record.phase) && !held.contains(name) && (!app.services.empty() || record.phase == AppPhase::kFailed);
     app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version;
     if (record.stage == AppStage::kMigrations) app.migrations = record.migrations;
   }
@@ -122,10 +126,11 @@ Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
   co_return spec;
 }
 
-Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step) {
+Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step, DataRuns& data) {
   std::map<std::string, nlohmann::json> specs;
   for (const Run& run : step.create) {
-    Result<nlohmann::json> spec = co_await admitted_spec(run);
+    Task<Result<nlohmann::json>> making = run.kind == RunKind::kData ? data.spec_of(run) : admitted_spec(run);
+    Result<nlohmann::json> spec = co_await making;
     warnings_.check("checking a run of " + run.app, spec);
     if (spec.ok()) specs[run.name()] = std::move(*spec);
     if (spec.ok() || spec.error().code != Error::kRefused) continue;
@@ -138,9 +143,9 @@ Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step) {
 }
 
 Task<Status<>> RunKeeper::create(Run run, nlohmann::json spec, Duration decided) {
-  const nlohmann::json* service = service_named(run.app + "_" + run.service);
-  if (service == nullptr) co_return Failure{run.service + " no longer exists"};
-  const Result<std::string> auth = co_await parts_.logins.auth_for(*service);
+  nlohmann::json service{{"Spec", spec}};
+  service["Spec"]["Labels"][kStackLabel] = run.app;  // which decides on the login
+  const Result<std::string> auth = co_await parts_.logins.auth_for(std::move(service));
   if (!auth.ok()) co_return Failure{auth.error()};
   if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<>();
   const std::string path = "/services/create";
@@ -160,13 +165,19 @@ Task<Status<>> RunKeeper::end_service(std::string name, bool removes) {
   co_return Status<>();
 }
 
-Task<Status<>> RunKeeper::reconcile() {
+Task<Status<>> RunKeeper::undo_migrations(std::string app) {
+  RunBook next = book();
+  for (Run& run : next.runs) run.is_undone |= run.app == app && run.kind == RunKind::kMigration;
+  co_return co_await write(std::move(next));
+}
+
+Task<Status<>> RunKeeper::reconcile(DataRuns& data) {
   Status<> done;
   if (lists_requests_) done = co_await read_requests();
   warnings_.check("reading the requests for runs", done);
   const Duration decided = parts_.clock.monotonic();
-  RunStep step = next_run_step(RunPolicy{}, view(), book());
-  const std::map<std::string, nlohmann::json> specs = co_await admit(step);
+  RunStep step = next_run_step(RunPolicy{}, view(data), book());
+  const std::map<std::string, nlohmann::json> specs = co_await admit(step, data);
   if (step.book != book()) {
     done = co_await write(step.book);
     if (!done.ok()) co_return done;

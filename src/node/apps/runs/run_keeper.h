@@ -15,6 +15,17 @@
 
 namespace terrace::node {
 
+// The jobs on data, whose runs are no copies of services.
+class DataRuns {
+ public:
+  virtual ~DataRuns() = default;
+  virtual std::optional<std::vector<Run>> wanted_runs() const = 0;  // see RunView::data_runs
+  // Returns the applications of which no other run may begin.
+  virtual std::set<std::string> held_apps() const = 0;
+  // Fails with kRefused if the run can never start.
+  virtual Task<Result<nlohmann::json>> spec_of(Run run) = 0;
+};
+
 class RunKeeper {
  public:
   struct Parts {
@@ -33,7 +44,9 @@ class RunKeeper {
   // Reads the book, unless it is cached.
   Task<Status<>> load() { return book_.load(); }
   // The book must be loaded, and the observed state newer than the book.
-  Task<Status<>> reconcile();
+  Task<Status<>> reconcile(DataRuns& data);
+  // Makes the next deploy of the application run its migrations again.
+  Task<Status<>> undo_migrations(std::string app);
   // Discards the cache.
   void reset() { book_.reset(); }
   // Makes the next pass look for requests.
@@ -44,7 +57,7 @@ class RunKeeper {
   const RunBook& book() const { return book_.value(); }
 
  private:
-  RunView view() const;
+  RunView view(const DataRuns& data) const;
   const nlohmann::json* service_named(const std::string& name) const;
   Task<Status<>> read_requests();
   Task<Status<>> write(RunBook next);
@@ -52,7 +65,7 @@ class RunKeeper {
   // Returns the spec of the run's service. Fails with kRefused if the run must not start at all.
   Task<Result<nlohmann::json>> admitted_spec(Run run);
   // Returns the specs by the runs' names, and ends the refused runs in the step's book.
-  Task<std::map<std::string, nlohmann::json>> admit(RunStep& step);
+  Task<std::map<std::string, nlohmann::json>> admit(RunStep& step, DataRuns& data);
   Task<Status<>> create(Run run, nlohmann::json spec, Duration decided);
   Task<Status<>> end_service(std::string name, bool removes);
 

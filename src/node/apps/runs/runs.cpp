@@ -16,7 +16,7 @@ namespace {
 constexpr int64_t kStartTimeoutSeconds = 600;
 constexpr int64_t kMaxDelaySeconds = 3600;  // of a schedule or a request
 constexpr int64_t kServiceKeptSeconds = 3600;
-constexpr int64_t kScheduledServiceKeptSeconds = 600;  // if later runs of it have ended
+constexpr int64_t kScheduledServiceKeptSeconds = 600;  // if later runs of it have ended; also of a job on data
 constexpr int64_t kRunKeptSeconds = 2 * kMaxDelaySeconds;
 constexpr size_t kRunsKept = 20;  // of each service and kind, however old
 
@@ -49,6 +49,7 @@ class RunPlanner {
       if (app.is_good) start_schedules(name, app);
     }
     for (const Run& request : view_.requests) start_request(request);
+    for (const Run& run : view_.data_runs.value_or(std::vector<Run>())) start_data_run(run);
     forget_old_runs();
     change_services();
     return std::move(step_);
@@ -60,6 +61,9 @@ class RunPlanner {
     run.ended = view_.now;
     if (!why.empty()) run.why = std::move(why);
   }
+
+  // The volumes of a removed application are still moved and deleted.
+  bool has_owner(const Run& run) const { return run.kind == RunKind::kData || view_.apps.contains(run.app); }
 
   void follow(Run& run) const {
     const auto found = view_.tasks.find(run.name());
@@ -77,7 +81,10 @@ class RunPlanner {
     }
     const int64_t elapsed = view_.now - run.started;
     const std::string error = found == view_.tasks.end() ? "" : found->second.error;
-    if (!view_.apps.contains(run.app)) return end(run, RunState::kFailed, "its application was removed");
+    if (!has_owner(run)) return end(run, RunState::kFailed, "its application was removed");
+    if (run.kind == RunKind::kData && view_.data_runs &&
+        std::ranges::count(*view_.data_runs, run.name(), &Run::name) == 0)
+      return end(run, RunState::kFailed, "its job no longer needs it");
     if (elapsed >= run.timeout)
       return end(run, RunState::kFailed, fmt::format("it was stopped at its timeout of {} s", run.timeout));
     if (run.state == RunState::kPending && elapsed >= kStartTimeoutSeconds)
@@ -141,6 +148,13 @@ class RunPlanner {
     if (is_late) end(run, RunState::kFailed, "it was requested more than an hour ago");
   }
 
+  void start_data_run(Run run) {
+    if (std::ranges::count(step_.book.runs, run.name(), &Run::name) > 0) return;
+    run.swarm = view_.swarm;
+    run.started = view_.now;
+    step_.book.runs.push_back(std::move(run));
+  }
+
   void forget_old_runs() {
     std::vector<Run>& runs = step_.book.runs;
     std::map<std::string, size_t> later;
@@ -167,8 +181,9 @@ class RunPlanner {
       }
       if (run->is_active() || task == view_.tasks.end()) continue;
       const bool is_superseded = run->kind == RunKind::kSchedule && !has_later.emplace(run->app, run->service).second;
-      const int64_t lifetime = is_superseded ? kScheduledServiceKeptSeconds : kServiceKeptSeconds;
-      if (!policy_.keep_ended_services || !view_.apps.contains(run->app) || view_.now - run->ended >= lifetime) {
+      const int64_t lifetime =
+          is_superseded || run->kind == RunKind::kData ? kScheduledServiceKeptSeconds : kServiceKeptSeconds;
+      if (!policy_.keep_ended_services || !has_owner(*run) || view_.now - run->ended >= lifetime) {
         step_.remove.push_back(run->name());
       } else if (task->second.state != RunTask::State::kEnded && !task->second.is_stopped) {
         step_.stop.push_back(run->name());
@@ -192,7 +207,7 @@ const Run* migration_run(const RunBook& book, const std::string& app, const std:
   const std::string id = migration_id(service, version, request);
   const auto found = std::ranges::find_if(book.runs, [&](const Run& run) {
     return run.kind == RunKind::kMigration && run.app == app && run.service == service && run.version == version &&
-           (run.state == RunState::kSucceeded || run.id == id);
+           ((run.state == RunState::kSucceeded && !run.is_undone) || run.id == id);
   });
   return found == book.runs.end() ? nullptr : &*found;
 }

@@ -44,6 +44,8 @@ struct RunView {
   std::map<std::string, RunApp> apps;    // without those that are being removed
   std::map<std::string, RunTask> tasks;  // by Run::name()
   std::vector<Run> requests;             // of `terrace apps run`
+  // The runs that the jobs on data need now. Their other runs are stopped. nullopt while that is unknown.
+  std::optional<std::vector<Run>> data_runs = {};
 };
 
 // Only the simulation turns a rule off, to show that it is needed.

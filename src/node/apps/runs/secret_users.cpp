@@ -1,7 +1,6 @@
 #include "node/apps/runs/secret_users.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/json_fields.h"
 #include "compose/files.h"
@@ -9,16 +8,6 @@
 #include "node/apps/tasks/placement.h"
 
 namespace terrace::node {
-
-namespace {
-
-// A task that was told to stop still runs until its node reports the end.
-bool may_still_run(const nlohmann::json& task) {
-  constexpr std::array kEnds = {"complete", "failed", "rejected", "shutdown", "orphaned"};
-  return std::ranges::count(kEnds, task_state(task)) == 0 && (should_run(task) || !text_at(task, "NodeID").empty());
-}
-
-}  // namespace
 
 bool has_secret_version(const DockerView& docker, const std::string& app, const std::string& version) {
   // render() puts the secret's key in the Compose file between these two.

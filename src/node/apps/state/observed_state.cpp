@@ -69,7 +69,7 @@ std::vector<const nlohmann::json*> ObservedState::updatable_services() const {
     const auto view = std::ranges::find(views->second, name_in_stack(service), &ServiceView::name);
     // An update also makes Docker forget that it has given up the one before.
     const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-    if (view == views->second.end() || view->has_ended_tasks) continue;
+    if (view == views->second.end() || view->has_ended_tasks || spec_labels(service).contains(kStoppedLabel)) continue;
     // An update never ends while its task waits for a node.
     if (update.empty() || update == "completed" || (update == "updating" && view->running == 0))
       found.push_back(&service);

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <limits>
 #include <optional>
@@ -107,6 +108,11 @@ bool should_run(const Json& task) {
   if (desired != "complete") return desired == "running" || desired == "ready";
   const std::string state = task_state(task);  // a job's task
   return state != "complete" && state != "failed" && state != "rejected" && state != "shutdown" && state != "orphaned";
+}
+
+bool may_still_run(const nlohmann::json& task) {
+  constexpr std::array kEnds = {"complete", "failed", "rejected", "shutdown", "orphaned"};
+  return std::ranges::count(kEnds, task_state(task)) == 0 && (should_run(task) || !text_at(task, "NodeID").empty());
 }
 
 Resources reserved_by(const Json& service) {

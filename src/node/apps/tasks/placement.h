@@ -30,6 +30,9 @@ bool has_exited(const nlohmann::json& task);
 // Returns whether the task runs or is about to.
 bool should_run(const nlohmann::json& task);
 
+// The same, but a task that was told to stop counts until its node reports the end.
+bool may_still_run(const nlohmann::json& task);
+
 struct Resources {
   int64_t cpu = 0;     // in billionths of a CPU
   int64_t memory = 0;  // bytes

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/apps/tasks/placement.h"
@@ -33,6 +34,13 @@ Names without(const Names& all, const Names& removed) {
   return rest;
 }
 
+// Returns the instances that a service is held to.
+Names places_of(const VolumeHome& home) {
+  Names places = home.instances;
+  if (home.awaits_restore) places.insert(home.gone.begin(), home.gone.end());
+  return places;
+}
+
 // Returns nullopt for a service that has no data, or whose tasks belong to their nodes anyway.
 std::optional<DataService> data_service(const Json& service) {
   const Json& spec = object_at(service, "Spec");
@@ -40,7 +48,7 @@ std::optional<DataService> data_service(const Json& service) {
   const Json& mode = object_at(spec, "Mode");
   const Json& task = object_at(spec, "TaskTemplate");
   DataService data{text_at(labels, kStackLabel), name_in_stack(service), data_mounts(task),
-                   number_at(object_at(mode, "Replicated"), "Replicas") +
+                   number_at(object_at(mode, "Replicated"), "Replicas") + number_at(labels, kStoppedLabel) +
                        number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions"),
                    list_at(object_at(task, "Placement"), "Constraints")};
   if (data.volumes.empty() || is_global(service) || !labels.contains(kDeployLabel)) return std::nullopt;
@@ -53,7 +61,7 @@ std::optional<DataService> data_service(const Json& service) {
 const VolumeHome* home_of(const DataService& service, const VolumeLedger& ledger) {
   const auto rank = [&](const VolumeHome& home) {
     if (home.app != service.app || !overlap(home.volumes, service.volumes)) return 0;
-    return 1 + (home.service == service.name ? 1 : 0) + (home.instances.empty() ? 0 : 2);
+    return 1 + (home.service == service.name ? 1 : 0) + (places_of(home).empty() ? 0 : 2);
   };
   const auto best = std::ranges::max_element(ledger, {}, rank);
   return best == ledger.end() || rank(*best) == 0 ? nullptr : &*best;
@@ -102,6 +110,9 @@ void record_home(VolumeLedger& ledger, const DataService& service, Names instanc
     next.loss = loss_text(service, *before, next.instances);
   if (next.loss.empty() && own != ledger.end()) next.loss = own->loss;
   if (!next.loss.empty()) next.loss_request = request;
+  if (before != nullptr) next.moved = before->moved;
+  // The last reports of a node that is gone don't bring it back, nor do the other replicas.
+  if (own != ledger.end() && own->awaits_restore && std::ranges::includes(places_of(*own), next.instances)) return;
   if (own == ledger.end()) {
     ledger.push_back(std::move(next));
   } else {
@@ -187,7 +198,8 @@ Names GoneInstances::observe(const VolumePolicy& policy, const VolumeLedger& led
 }
 
 VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Names& gone,
-                         const std::map<std::string, std::string>& requests) {
+                         const std::map<std::string, std::string>& requests,
+                         const std::function<bool(const VolumeHome&)>& can_return) {
   for (VolumeHome& home : ledger) {
     const auto request = requests.find(home.app);
     if (request != requests.end() && request->second == home.loss_request) continue;
@@ -211,29 +223,37 @@ VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Na
   for (const Json& service : docker.services) {
     const std::optional<DataService> data = data_service(service);
     if (!data || !requests.contains(data->app)) continue;
-    if (std::optional<Names> places = settled_instances(*data, tasks[text_at(service, "ID")], instances))
+    TaskList& own = tasks[text_at(service, "ID")];
+    const VolumeHome* home = home_of(*data, ledger);
+    const Duration moved = std::chrono::seconds(home == nullptr ? 0 : home->moved);
+    std::erase_if(own, [&](const Json* task) { return aws::timestamp_at(*task, "CreatedAt") < moved; });
+    if (std::optional<Names> places = settled_instances(*data, own, instances))
       record_home(ledger, *data, std::move(*places), existing, requests.at(data->app));
   }
   for (VolumeHome& home : ledger) {
     std::ranges::set_intersection(home.instances, gone, std::inserter(home.gone, home.gone.end()));
     home.instances = without(home.instances, gone);
+    home.awaits_restore = !home.gone.empty() && can_return && can_return(home);
   }
-  std::erase_if(ledger, [&](const VolumeHome& home) { return home.instances.empty() && !requests.contains(home.app); });
+  std::erase_if(ledger, [&](const VolumeHome& home) {
+    return home.instances.empty() && !home.awaits_restore && !requests.contains(home.app);
+  });
   return ledger;
 }
 
 std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
   const VolumeHome* home = home_of(service, ledger);
-  if (home == nullptr || home->instances.empty() || !home->gone.empty() || service.replicas > home->tasks) return {};
+  if (home == nullptr) return {};
+  const Names places = places_of(*home);
+  if (places.empty() || (!home->awaits_restore && (!home->gone.empty() || service.replicas > home->tasks))) return {};
   Names others;
   for (const Json& node : nodes) {
     const std::string instance = instance_of_node(node);
     const bool is_allowed = satisfies(node, service.constraints);
-    if (home->instances.contains(instance) && !is_allowed) return {};
-    if (!home->instances.contains(instance) && !instance.empty() && is_allowed && runs_tasks(node))
-      others.insert(instance);
+    if (places.contains(instance) && !is_allowed) return {};
+    if (!places.contains(instance) && !instance.empty() && is_allowed && runs_tasks(node)) others.insert(instance);
   }
-  if (home->instances.size() == 1) return {std::string(kOnInstance) + *home->instances.begin()};
+  if (places.size() == 1) return {std::string(kOnInstance) + *places.begin()};
   // Constraints have no "or".
   std::vector<std::string> holds;
   for (const std::string& instance : others) holds.push_back("node.labels.instance != " + instance);

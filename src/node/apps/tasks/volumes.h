@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -46,9 +47,11 @@ class GoneInstances {
 
 // Returns what the holds of the services tell of a ledger that is missing.
 VolumeLedger ledger_from_holds(const DockerView& docker);
-// `requests` has the current request of each application that exists.
+// `requests` has the current request of each application that exists. `can_return` tells whether the data of a home
+// can be brought back after its node is gone.
 VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const std::set<std::string>& gone,
-                         const std::map<std::string, std::string>& requests);
+                         const std::map<std::string, std::string>& requests,
+                         const std::function<bool(const VolumeHome&)>& can_return = {});
 
 // A replicated service that is to run, without the constraints that hold it.
 struct DataService {
@@ -59,7 +62,7 @@ struct DataService {
   nlohmann::json constraints = nlohmann::json::array();
 };
 // Returns the constraints that hold a service's tasks with their volumes. There are none if the service needs new
-// nodes: one of its instances is gone, it grows, or its own constraints exclude an instance.
+// nodes: one of its instances is gone without a backup, it grows, or its own constraints exclude an instance.
 std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const nlohmann::json& nodes);
 
 // Returns the number of nodes that a service may run on: those with its volumes, unless it needs new ones.

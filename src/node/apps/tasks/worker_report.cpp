@@ -17,7 +17,7 @@ constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
 }  // namespace
 
 std::string to_text(const WorkerReport& report) {
-  return json_text(Json{{"exits", report.exits}, {"unserved", report.unserved}});
+  return json_text(Json{{"exits", report.exits}, {"unserved", report.unserved}, {"volumes", report.volumes}});
 }
 
 WorkerReport parse_worker_report(const std::string& text) {
@@ -30,7 +30,26 @@ WorkerReport parse_worker_report(const std::string& text) {
   for (const Json& host : list_at(document, "unserved")) {
     if (host.is_string()) report.unserved.insert(host.get<std::string>());
   }
+  for (const auto& [name, bytes] : object_at(document, "volumes").items()) {
+    if (bytes.is_number_unsigned() && report.volumes.size() < kMaxReportedVolumes) report.volumes[name] = bytes;
+  }
   return report;
+}
+
+std::map<std::string, uint64_t> volume_sizes(const Json& usage) {
+  std::map<std::string, uint64_t> sizes;
+  // API 1.52 has moved the list.
+  for (const Json& volume :
+       usage.contains("VolumeUsage") ? list_at(usage["VolumeUsage"], "Items") : list_at(usage, "Volumes")) {
+    const Json& data = object_at(volume, "UsageData");
+    const bool is_anonymous = object_at(volume, "Labels").contains("com.docker.volume.anonymous");
+    if (is_anonymous || !data.value("Size", Json()).is_number_unsigned() || sizes.size() == kMaxReportedVolumes)
+      continue;
+    uint64_t unit = 1;
+    while (number_at(data, "Size") / unit >= 100) unit *= 10;
+    sizes[text_at(volume, "Name")] = (number_at(data, "Size") + unit / 2) / unit * unit;
+  }
+  return sizes;
 }
 
 std::string exit_cause(const Json& container) {

@@ -27,7 +27,10 @@ Task<Result<StackSettings>> read_stack_settings(DurableStore& store) {
   if (!https.ok()) co_return Failure{https.error()};
   const Result<Stored<ListedApps>> apps = co_await kListedApps.read(store);
   if (!apps.ok()) co_return Failure{apps.error()};
-  co_return StackSettings{https->value.value_or(HttpsSettings()).domain, apps->value.value_or(ListedApps())};
+  const Result<Stored<BackupSettings>> backups = co_await kBackupSettings.read(store);
+  if (!backups.ok()) co_return Failure{backups.error()};
+  co_return StackSettings{https->value.value_or(HttpsSettings()).domain, apps->value.value_or(ListedApps()),
+                          backups->value};
 }
 
 Task<Status<>> StackSettingsCache::refresh(bool has_request) {

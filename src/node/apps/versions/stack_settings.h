@@ -19,6 +19,7 @@ std::string revision_of(const ListedApp& app);
 struct StackSettings {
   std::string domain;  // of public HTTPS; empty while that is off
   std::map<std::string, ListedApp> applications = {};
+  std::optional<BackupSettings> backups = {};
 
   // Returns null if the application is not listed.
   const ListedApp* find(const std::string& app) const;

@@ -1,4 +1,4 @@
-#include "node/apps/logs.h"
+#include "node/apps/tasks/logs.h"
 
 #include <algorithm>
 #include <map>

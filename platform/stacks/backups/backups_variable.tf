@@ -1,0 +1,1 @@
+../../shared/backups_variable.tf

@@ -1,0 +1,1 @@
+../../shared/bucket_variables.tf

@@ -1,0 +1,202 @@
+// terrace apps backup, backups, restore and volumes.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "cli/commands/apps/apps_commands.h"
+#include "cli/run/cluster/passphrase.h"
+#include "cli/views/table.h"
+#include "cluster/apps/backups.h"
+#include "cluster/apps/restore.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr Duration kDataJobTimeout = std::chrono::hours(12);
+
+// Waits for a job, and calls `conclude` with its end. Returns the exit code, as AppsCommand::await() does.
+int finish_job(Context& context, const AppsCommand& command, Apps& apps, const std::string& id,
+               const std::function<Status<>(const DataJobReport&)>& conclude) {
+  if (command.detach) {
+    if (command.json) context.print_json({{"id", id}});
+    apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\".");
+    return 0;
+  }
+  const Signals signals(context);
+  const Result<DataJobReport> job = cluster::await_data_job(apps, id, command.timeout);
+  if (!job.ok()) return command.end_wait(job.error());
+  if (command.json) context.print(json_text(json_of(*job), 2) + "\n");
+  return context.exit_code(conclude(*job));
+}
+
+Status<> conclude_restore(Apps& apps, const DataJobReport& job) {
+  const std::string undo =
+      job.backup.empty()
+          ? ""
+          : fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}\".", job.app, job.backup);
+  if (job.state == DataJobState::kSucceeded) {
+    apps.reporter.say(fmt::format("{} runs with the data of the backup {}.{}", job.app, job.source, undo));
+    return {};
+  }
+  if (!job.has_replaced)
+    return fail_with(Error::kOther, "Failed to restore " + job.app, job.error + " Its data is as it was.");
+  return fail_with(Error::kOther, fmt::format("The restore of {} is incomplete", job.app),
+                   fmt::format("{} Some or all of its data was replaced.{}", job.error, undo));
+}
+
+std::string ago(const Context& context, int64_t time) {
+  return time == 0 ? "never" : age_text(time, whole_seconds(context.clock.wall())) + " ago";
+}
+
+std::string volume_note(const AppsReport& report, const VolumeReport& volume) {
+  if (volume.is_lost) return "lost with its node";
+  if (!volume.is_supported) return "not covered by backups";
+  if (cluster::find_app(report, volume.app) == nullptr) return "its application is removed";
+  return volume.is_used ? "" : "not in use";
+}
+
+Status<> print_volumes(Context& context, const Apps& apps, bool json) {
+  const AppsReport report = TRY(cluster::data_report(apps, false));
+  nlohmann::json document{{"volumes", nlohmann::json::array()}, {"jobs", nlohmann::json::array()}};
+  std::vector<std::vector<std::string>> rows = {{"VOLUME", "APPLICATION", "NODE", "SIZE", "LAST BACKUP", ""}};
+  for (const VolumeReport& each : cluster::all_volumes(report)) {
+    document["volumes"].push_back(json_of(each));
+    rows.push_back({each.name, each.app.empty() ? "-" : each.app, each.instance,
+                    each.bytes ? cluster::size_text(*each.bytes) : "-", ago(context, each.backed_up),
+                    volume_note(report, each)});
+  }
+  std::string text =
+      rows.size() == 1 ? "No application has a local volume.\n" : table_text(rows, context.terminal.color());
+  rows = {{"JOB", "APPLICATION", "STATE"}};
+  for (const DataJobReport& job : report.data.value().jobs) {
+    document["jobs"].push_back(json_of(job));
+    const std::string end = job.state == DataJobState::kSucceeded ? "done" : "failed: " + job.error;
+    rows.push_back({to_string(job.kind), job.app, job.state == DataJobState::kActive ? job.doing : end});
+  }
+  if (rows.size() > 1) text += "\n" + table_text(rows, context.terminal.color());
+  context.print(json ? json_text(document, 2) + "\n" : text);
+  return {};
+}
+
+int list_volumes_command(Context& context, const Arguments& arguments) {
+  Flags flags(
+      "apps volumes [list] [options]",
+      "Lists the local volumes and writable bind mounts with their nodes, sizes and last backups, also those of "
+      "removed applications. Then lists the backups, restores and moves of the last two hours.");
+  AppsCommand command(context, flags);
+  flags.boolean("json", &command.json, "Print the list as JSON.");
+  if (auto code = command.parse(arguments)) return *code;
+  return command.run(false, [&](Apps& apps) { return print_volumes(context, apps, command.json); });
+}
+
+int delete_volume_command(Context& context, const Arguments& arguments) {
+  cluster::Consent consent;
+  Flags flags("apps volumes delete [options] VOLUME",
+              "Deletes the files of a volume that no service uses. For a volume that was lost with its node, lets its "
+              "tasks start with an empty one. Backups stay.");
+  AppsCommand command(context, flags);
+  flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation. Needs -allow-data-loss.");
+  flags.boolean("allow-data-loss", &consent.allow_data_loss, "Let -auto-approve delete the data.");
+  command.add_wait_flags();
+  if (auto code = command.parse(arguments)) return *code;
+  const std::string& volume = command.rest[0];
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    const std::string id = TRY(cluster::request_deletion(apps, volume, consent));
+    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
+      if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to delete " + volume, job.error);
+      apps.reporter.say(volume + " is deleted.");
+      return {};
+    });
+  });
+}
+
+constexpr Command kVolumeCommands[] = {
+    {"list", "List the volumes (the default)", list_volumes_command},
+    {"delete", "Delete the files of a volume", delete_volume_command},
+};
+
+}  // namespace
+
+int apps_backup_command(Context& context, const Arguments& arguments) {
+  bool checks = false;
+  Flags flags(
+      "apps backup [options] NAME",
+      "Backs up an application's local volumes, its database, its version and its secrets. The tasks that write "
+      "to a volume are paused while its last changes are saved.");
+  AppsCommand command(context, flags);
+  flags.boolean("check", &checks, "Take no backup, but read all existing ones back.");
+  command.add_wait_flags(kDataJobTimeout);
+  if (auto code = command.parse(arguments)) return *code;
+  const std::string& app = command.rest[0];
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    const std::string id = TRY(cluster::request_backup(apps, app, checks ? DataJobKind::kCheck : DataJobKind::kBackup));
+    apps.reporter.say((checks ? "Checking the backups of " : "Backing up ") + app);
+    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
+      if (job.state == DataJobState::kFailed)
+        return fail_with(Error::kOther,
+                         checks ? fmt::format("The backups of {} failed their check", app) : "Failed to back up " + app,
+                         job.error);
+      apps.reporter.say(checks ? fmt::format("The backups of {} are whole.", app)
+                               : fmt::format("{} has the backup {}.", app, job.backup));
+      return {};
+    });
+  });
+}
+
+int apps_backups_command(Context& context, const Arguments& arguments) {
+  std::string from;
+  Flags flags("apps backups [options] NAME", "Lists the backups of an application. It needs only their bucket.");
+  AppsCommand command(context, flags);
+  flags.text("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
+  flags.boolean("json", &command.json, "Print the list as JSON.");
+  if (auto code = command.parse(arguments)) return *code;
+  const std::string& app = command.rest[0];
+  return command.run(false, [&](Apps& apps) -> Status<> {
+    const std::vector<AppBackup> backups = TRY(cluster::list_backups(apps, cluster::backup_bucket(apps, from), app));
+    nlohmann::json list = nlohmann::json::array();
+    std::vector<std::vector<std::string>> rows = {{"BACKUP", "TAKEN", "KIND", "VERSION", "SIZE", "PAUSE", "DATA"}};
+    for (const AppBackup& each : backups) {
+      list.push_back(json_of(each));
+      rows.push_back({each.id, ago(context, each.time), to_string(each.kind), each.version,
+                      cluster::size_text(each.bytes()), fmt::format("{} s", each.pause()), cluster::contents_of(each)});
+    }
+    const std::string text = backups.empty() ? app + " has no backups.\n" : table_text(rows, context.terminal.color());
+    context.print(command.json ? json_text(list, 2) + "\n" : text);
+    return {};
+  });
+}
+
+int apps_restore_command(Context& context, const Arguments& arguments) {
+  cluster::RestoreOptions options;
+  Flags flags(
+      "apps restore [options] NAME [BACKUP]",
+      "Replaces an application's volumes and database by those of a backup, by default the newest. The application "
+      "is stopped and backed up first, and runs its migrations afterwards. One that is not deployed also gets the "
+      "backup's version and secrets. After an interruption, run the same command again.");
+  AppsCommand command(context, flags);
+  flags.text("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
+  flags.text("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
+  flags.text("certs", &options.certs, "DIR",
+             "The folder certs/ of the cluster that took the backup, if it is another one.");
+  flags.boolean("skip-backup", &options.skips_backup, "Don't back up the present data first.");
+  flags.boolean("auto-approve", &options.is_approved, "Don't ask for confirmation.");
+  command.add_wait_flags(kDataJobTimeout);
+  if (auto code = command.parse(arguments)) return *code;
+  options.app = command.rest[0];
+  if (command.rest.size() == 2) options.backup = command.rest[1];
+  options.ask_passphrase = [&] { return ask_passphrase(context, false); };
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    const std::string id = TRY(cluster::request_restore(apps, options));
+    return finish_job(context, command, apps, id,
+                      [&](const DataJobReport& job) { return conclude_restore(apps, job); });
+  });
+}
+
+int apps_volumes_command(Context& context, const Arguments& arguments) {
+  if (has_no_subcommand(arguments)) return list_volumes_command(context, arguments);
+  return run_subcommand(context, "apps volumes", "The applications' local volumes.", kVolumeCommands, arguments);
+}
+
+}  // namespace terrace::cli

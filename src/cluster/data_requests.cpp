@@ -1,0 +1,29 @@
+#include "cluster/data_requests.h"
+
+#include <algorithm>
+
+#include "base/age.h"
+#include "cluster/wake_nodes.h"
+
+namespace terrace::cluster {
+
+bool wants_backups(const Values& values) {
+  const auto value = values.all.find("backups");
+  return value != values.all.end() && value->second.has_content() && !values.text("container_network").empty();
+}
+
+Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id) {
+  if (id.empty()) id = cluster.random.uuid().substr(0, 8);
+  request.time = whole_seconds(cluster.aws_time());
+  TRY(cluster.write(kDataRequest.of(id), std::move(request)));
+  TRY(cluster.write(kAppsNotification, {cluster.random.uuid()}));
+  wake_etcd_nodes(cluster);
+  return id;
+}
+
+const DataJobReport* find_data_job(const DataReport& report, const std::string& id) {
+  const auto found = std::ranges::find(report.jobs, id, &DataJobReport::id);
+  return found == report.jobs.end() ? nullptr : &*found;
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,22 @@
+// Asks the swarm leader for a job on an application's data: a backup, a restore, a move or a deletion.
+#pragma once
+
+#include <string>
+
+#include "cluster/cluster.h"
+#include "records/catalog.h"
+
+namespace terrace::cluster {
+
+inline constexpr const char* kBackupsStack = "backups";
+
+// Returns whether cluster.tfvars turns backups on.
+bool wants_backups(const Values& values);
+
+// Returns the job's ID.
+Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id = "");
+
+// Returns null until the swarm leader has begun the job.
+const DataJobReport* find_data_job(const DataReport& report, const std::string& id);
+
+}  // namespace terrace::cluster

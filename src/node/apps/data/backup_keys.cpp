@@ -1,0 +1,92 @@
+#include "node/apps/data/backup_keys.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/encoding.h"
+#include "base/try.h"
+#include "node/apps/state/parameters.h"
+#include "node/runtime/certificates.h"
+#include "pki/encryption.h"
+#include "records/backups.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr size_t kBackupKeyBytes = 32;
+
+std::string short_digest(const std::string& text) {
+  return hex_encode(sha256(text)).substr(0, 12);
+}
+
+}  // namespace
+
+std::string backup_key_parameter(const std::string& cluster) {
+  return "/" + cluster + "/backups/key";
+}
+
+std::string imported_password_parameter(const std::string& cluster, const std::string& app, const std::string& key) {
+  return "/" + cluster + "/backups/passwords/" + app + "/" + key;
+}
+
+std::string BackupKey::id() const {
+  return short_digest(secret);
+}
+
+std::string BackupKey::password_of(const std::string& app) const {
+  return hex_encode(hmac_sha256(secret, app));
+}
+
+Task<Result<BackupKey>> ensure_backup_key(aws::Client& client, Random& random, std::string cluster) {
+  const std::string name = backup_key_parameter(cluster);
+  const Result<std::optional<SecretValue>> stored = co_await read_secret(client, name);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (const std::optional<SecretValue>& known = *stored) co_return BackupKey{known->value};
+  std::array<uint8_t, kBackupKeyBytes> bytes{};
+  random.fill(bytes);
+  const BackupKey key{hex_encode(std::string(bytes.begin(), bytes.end()))};
+  nlohmann::json params{{"Name", name},
+                        {"Type", "SecureString"},
+                        {"Value", key.secret},
+                        {"Description", "Key of the applications' backups"},
+                        {"Overwrite", false}};
+  const std::string service = "ssm";
+  const std::string operation = "PutParameter";
+  const aws::ApiResult put = co_await client.call(service, operation, std::move(params));
+  if (put.ok()) co_return key;
+  // Another job may have been first.
+  const Result<std::optional<SecretValue>> other = co_await read_secret(client, name);
+  if (!other.ok() || !*other) co_return Failure{aws::to_error(put.error())};
+  co_return BackupKey{other->value().value};
+}
+
+Task<Result<std::optional<std::string>>> find_backup_password(aws::Client& client, std::string cluster, std::string app,
+                                                              std::string key) {
+  Result<std::optional<SecretValue>> stored = co_await read_secret(client, backup_key_parameter(cluster));
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const BackupKey own{stored->value_or(SecretValue()).value};
+  if (own.id() == key) co_return std::optional(own.password_of(app));
+  stored = co_await read_secret(client, imported_password_parameter(cluster, app, key));
+  if (!stored.ok()) co_return Failure{stored.error()};
+  const std::optional<SecretValue>& imported = *stored;
+  co_return imported ? std::optional(imported->value) : std::nullopt;
+}
+
+Task<Result<bool>> seal_backup_password(aws::Client& client, Random& random, DurableStore& bucket, std::string cluster,
+                                        std::string app, BackupKey key) {
+  const Result<Authority> authority = co_await read_authority(client, cluster, false, client.loop().clock(), random);
+  if (!authority.ok()) co_return Failure{authority.error()};
+  const std::vector<pki::Certificate>& chain = authority->certificates;
+  const auto root = std::ranges::find_if(chain, [&](const pki::Certificate& each) {
+    return each.public_key != chain.front().public_key && pki::issued_by(chain.front(), each);
+  });
+  if (root == chain.end()) co_return false;
+  const Result<std::string, std::string> sealed = pki::seal(key.password_of(app), *root);
+  if (!sealed.ok()) co_return Failure{"sealing the password: " + sealed.error()};
+  const auto record = kSealedPassword.of(app).of(key.id()).of(short_digest(root->public_key.pem()));
+  CO_TRY(co_await record.write(bucket, *sealed));
+  co_return true;
+}
+
+}  // namespace terrace::node

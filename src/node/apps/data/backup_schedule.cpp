@@ -1,0 +1,107 @@
+#include "node/apps/data/backup_schedule.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "base/json_fields.h"
+#include "compose/cron.h"
+#include "compose/labels.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr int64_t kSecondsOfHour = 3600;
+constexpr int64_t kCheckIntervalSeconds = kSecondsOfHour * 24 * 7;
+constexpr int64_t kPruneIntervalSeconds = kSecondsOfHour * 24;
+constexpr int64_t kOverdueSeconds = kSecondsOfHour * 3;
+constexpr int64_t kFirstRetrySeconds = 900;  // doubles up to eight hours, because each attempt may pause a service
+
+bool may_retry(const DataOutcome& outcome, int64_t now) {
+  return outcome.failures == 0 || now - outcome.time >= kFirstRetrySeconds
+                                                            << std::min<int64_t>(outcome.failures - 1, 5);
+}
+
+// Returns whether the schedule has called for a backup up to `time` that was not taken.
+bool lacks_backup(const BackupState& state, int64_t time) {
+  const Result<compose::CronLine, std::string> cron = compose::CronLine::parse(state.schedule);
+  return cron.ok() && cron->last_due(time).value_or(0) > state.covered;
+}
+
+}  // namespace
+
+void follow_schedules(const DataView& view, DataBook& book) {
+  if (!view.stacks.backups) return;
+  for (const auto& [app, record] : view.records) {
+    if (!view.is_deployed(app) || (!view.is_settled(app) && book.apps.contains(app))) continue;
+    std::string schedule = view.stacks.backups->schedule;
+    for (const nlohmann::json* service : view.services_of(app))
+      schedule = spec_labels(*service).value(compose::kBackupLabel, schedule);
+    BackupState& state = book.apps[app];
+    if (std::exchange(state.schedule, schedule) != schedule) state.covered = view.now;
+  }
+  for (auto& [app, state] : book.apps) {
+    if (!view.is_deployed(app)) state.schedule.clear();
+  }
+  std::erase_if(book.apps, [](const auto& each) { return each.second.schedule.empty() && each.second.key.empty(); });
+}
+
+std::vector<const AppBackup*> own_backups(const DataView& view, const std::string& app, const BackupState& state) {
+  std::vector<const AppBackup*> own;
+  if (view.backups == nullptr || !view.backups->contains(app)) return own;
+  for (const AppBackup& backup : view.backups->at(app)) {
+    if (backup.key == state.key && !state.doomed.contains(backup.id)) own.push_back(&backup);
+  }
+  return own;
+}
+
+std::set<std::string> expired_backups(const DataView& view, const std::string& app, const BackupState& state) {
+  std::set<std::string> expired;
+  if (!view.stacks.backups || state.check.failures > 0) return expired;
+  std::map<BackupKind, uint64_t> newer;
+  const std::vector<const AppBackup*> own = own_backups(view, app, state);
+  for (const AppBackup* backup : std::views::reverse(own)) {
+    if (newer[backup->kind]++ >= view.stacks.backups->keep) expired.insert(backup->id);
+  }
+  return expired;
+}
+
+std::optional<DataJobKind> due_job(const DataView& view, const std::string& app, const BackupState& state) {
+  if (!view.stacks.backups) return std::nullopt;
+  if (lacks_backup(state, view.now) && may_retry(state.backup, view.now) && view.is_settled(app))
+    return DataJobKind::kBackup;
+  if (view.backups == nullptr || state.key.empty()) return std::nullopt;
+  const bool has_waste =
+      !state.doomed.empty() && (state.prune.failures > 0 || view.now - state.prune.time >= kPruneIntervalSeconds);
+  // Pruning a damaged repository can make it worse.
+  if (state.check.failures == 0 && may_retry(state.prune, view.now) &&
+      (has_waste || !expired_backups(view, app, state).empty()))
+    return DataJobKind::kPrune;
+  const bool needs_check = state.check.failures > 0 || view.now - state.check.time >= kCheckIntervalSeconds;
+  if (needs_check && may_retry(state.check, view.now)) return DataJobKind::kCheck;
+  return std::nullopt;
+}
+
+std::vector<DataProblem> backup_problems(const DataView& view, const std::string& app, const BackupState& state) {
+  std::vector<DataProblem> problems;
+  if (!view.stacks.backups) return problems;
+  const Result<compose::CronLine, std::string> cron = compose::CronLine::parse(state.schedule);
+  if (!cron.ok() && !state.schedule.empty() && state.schedule != compose::kNoBackups) {
+    problems.push_back({app, data_code::kFailed, fmt::format("Its schedule is not valid: {}.", cron.error())});
+  } else if (state.backup.failures > 0 && view.is_deployed(app)) {
+    problems.push_back({app, data_code::kFailed, state.backup.error});
+  } else if (lacks_backup(state, view.now - kOverdueSeconds)) {
+    problems.push_back({app, data_code::kOverdue,
+                        fmt::format("Its schedule is \"{}\", and it has had no backup since {}.", state.schedule,
+                                    rfc3339(std::chrono::seconds(state.covered)))});
+  }
+  if (state.check.failures > 0) problems.push_back({app, data_code::kDamaged, state.check.error});
+  // A killed run keeps its lock for half an hour, which costs two attempts.
+  if (state.prune.failures > 2) problems.push_back({app, data_code::kFailed, state.prune.error});
+  return problems;
+}
+
+}  // namespace terrace::node

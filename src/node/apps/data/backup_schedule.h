@@ -1,0 +1,26 @@
+// When backups, checks and pruning are due, and what retention deletes. These are pure functions.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/apps/data/data_view.h"
+
+namespace terrace::node {
+
+// Brings each application's schedule up to date with the settings and its label.
+void follow_schedules(const DataView& view, DataBook& book);
+
+// Returns the job that an application is due for.
+std::optional<DataJobKind> due_job(const DataView& view, const std::string& app, const BackupState& state);
+
+// Returns the backups of the application that the cluster's present key has made, the oldest first.
+std::vector<const AppBackup*> own_backups(const DataView& view, const std::string& app, const BackupState& state);
+// Returns the IDs of those beyond the newest `keep` of their kind. There are none while a check fails.
+std::set<std::string> expired_backups(const DataView& view, const std::string& app, const BackupState& state);
+
+std::vector<DataProblem> backup_problems(const DataView& view, const std::string& app, const BackupState& state);
+
+}  // namespace terrace::node

@@ -1,0 +1,103 @@
+#include "node/apps/data/data_access.h"
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "base/try.h"
+#include "compose/files.h"
+#include "node/apps/data/backup_keys.h"
+#include "node/apps/state/parameters.h"
+#include "node/database/postgres.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+
+namespace {
+
+// A request that AWS has denied would be denied again.
+Failure<Error> access_error(Error error) {
+  if (error.code == Error::kDenied) error.code = Error::kRefused;
+  return {std::move(error)};
+}
+
+}  // namespace
+
+Task<Result<RunAccess>> DataAccess::with_password(RunAccess access, std::string identity, std::string password) {
+  access.secret_name = "terrace-data-" + short_hash(identity);
+  std::string path = docker_path("/secrets", {{"label", {kDataRunLabel}}});
+  const DockerEngine::Response existing = co_await docker_.get(path);
+  if (!existing.ok()) co_return Failure{existing.error().message};
+  for (const nlohmann::json& each : *existing) {
+    if (text_at(object_at(each, "Spec"), "Name") == access.secret_name) access.secret_id = text_at(each, "ID");
+  }
+  if (!access.secret_id.empty()) co_return access;
+  nlohmann::json body{
+      {"Name", access.secret_name}, {"Labels", {{kDataRunLabel, "true"}}}, {"Data", base64_encode(password)}};
+  path = "/secrets/create";
+  const DockerEngine::Response created = co_await docker_.post(path, std::move(body));
+  if (!created.ok()) co_return Failure{created.error().message};
+  access.secret_id = text_at(*created, "ID");
+  co_return access;
+}
+
+// The application's own login reaches no other database.
+Task<Result<RunAccess>> DataAccess::database_access(std::string app) {
+  const std::string parameter = secret_parameter(settings_.cluster, app, kDatabaseSecret);
+  const Result<std::optional<SecretValue>> stored = co_await read_secret(client_, parameter);
+  if (!stored.ok()) co_return access_error(stored.error());
+  const std::optional<SecretValue>& url = *stored;
+  if (!url) co_return fail_with(Error::kRefused, "the database does not exist yet");
+  Result<std::map<std::string, std::string>> variables = libpq_variables(url->value);
+  if (!variables.ok()) co_return fail_with(Error::kRefused, variables.error().message);
+  const std::string password = variables->extract("PGPASSWORD").mapped();
+  const RunAccess access{settings_.psql_image.empty() ? kDefaultPsqlImage : settings_.psql_image, *variables};
+  const std::string identity = parameter + " " + url->version;
+  co_return co_await with_password(access, identity, password);
+}
+
+Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSettings backups, std::string app,
+                                                      std::string key) {
+  const Result<std::optional<std::string>> found = co_await find_backup_password(client_, settings_.cluster, app, key);
+  if (!found.ok()) co_return access_error(found.error());
+  const std::optional<std::string>& password = *found;
+  if (!password) co_return fail_with(Error::kRefused, "Parameter Store does not have the repository's password");
+  std::string endpoint = aws::custom_endpoint(client_.config(), "s3", "s3");
+  if (endpoint.empty())
+    endpoint =
+        fmt::format("https://s3.{}.{}", backups.region, client_.partitions().of_region(backups.region).dns_suffix);
+  const std::string repository = fmt::format("s3:{}/{}/{}", endpoint, backups.bucket, restic_folder(app, key));
+  access.environment = {{"RESTIC_REPOSITORY", repository},
+                        {"RESTIC_PASSWORD_FILE", "/run/secrets/password"},
+                        {"RESTIC_CACHE_DIR", "/tmp/cache"},
+                        {"AWS_DEFAULT_REGION", backups.region},
+                        {"GOMAXPROCS", "2"},
+                        {"GOMEMLIMIT", "200MiB"}};
+  co_return co_await with_password(access, repository, *password);
+}
+
+Task<Result<RunAccess>> DataAccess::access_for(DataJob job, std::optional<BackupSettings> backups, std::string key) {
+  const DataStep::Kind kind = job.step().kind;
+  if (needs_database(kind)) co_return co_await database_access(job.request.app);
+  const RunAccess access{backups && !backups->restic_image.empty() ? backups->restic_image : kDefaultResticImage};
+  if (!needs_repository(kind)) co_return access;
+  if (!backups) co_return fail_with(Error::kRefused, "the cluster has no backups");
+  const std::optional<AppBackup>& source = job.request.source;
+  if (source && (kind == DataStep::kFetch || kind == DataStep::kFetchDump))
+    co_return co_await repository_access(access, *backups, source->app, source->key);
+  co_return co_await repository_access(access, *backups, job.request.app, key);
+}
+
+Task<Status<>> DataAccess::remove_secrets() {
+  std::string path = docker_path("/secrets", {{"label", {kDataRunLabel}}});
+  const DockerEngine::Response existing = co_await docker_.get(path);
+  if (!existing.ok()) co_return Failure{existing.error().message};
+  for (const nlohmann::json& each : *existing) {
+    path = "/secrets/" + text_at(each, "ID");
+    const DockerEngine::Response removed = co_await docker_.erase(path);
+    if (!removed.ok()) co_return Failure{removed.error().message};
+  }
+  co_return Status<>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,374 @@
+#include "node/apps/data/data_jobs.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "base/try.h"
+#include "compose/files.h"
+#include "node/apps/data/backup_schedule.h"
+#include "node/apps/data/data_plans.h"
+#include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/service_labels.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Kind = DataStep::Kind;
+
+constexpr int64_t kRequestLifeSeconds = 3600;
+constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;  // so that no request is taken twice
+constexpr int64_t kNodeWaitSeconds = 300;                     // enough for a reboot
+constexpr int64_t kRepeatDelaySeconds = 15;
+constexpr uint64_t kMaxAttempts = 3;
+constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
+constexpr int64_t kHandoverTimeoutSeconds = 1800;  // of a copy for which the services of a move are stopped
+constexpr int64_t kRestartTimeoutSeconds = 600;
+constexpr int64_t kRestartGraceSeconds = 60;  // for a service that reports an error
+constexpr size_t kNodesPerAutomaticJob = 4;
+
+bool is_move(const DataJob& job) {
+  return job.request.kind == DataJobKind::kMove;
+}
+
+bool concerns(const DataRequest& request, const std::string& app) {
+  return request.app == app || (request.source && request.source->app == app);
+}
+
+bool is_busy(const DataBook& book, const std::string& app) {
+  return std::ranges::any_of(book.jobs,
+                             [&](const DataJob& job) { return job.is_active() && concerns(job.request, app); });
+}
+
+// Once these have begun, only their end tells what the application has.
+bool must_be_finished(const DataJob& job) {
+  return job.step().kind == Kind::kSwap || (job.step().kind == Kind::kLoad && job.has_replaced);
+}
+
+void add_error(DataJob& job, std::string why) {
+  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));
+  job.error += (job.error.empty() ? "" : " ") + why + (why.ends_with('.') ? "" : ".");
+}
+
+void end_job(const DataView& view, DataBook& book, DataJob& job) {
+  job.state = job.error.empty() ? DataJobState::kSucceeded : DataJobState::kFailed;
+  job.holds = false;
+  job.stopped.clear();
+  job.steps.clear();
+  job.since = view.now;
+  const auto state = book.apps.find(job.request.app);
+  if (state == book.apps.end()) return;
+  const std::map<DataJobKind, DataOutcome*> outcomes = {{DataJobKind::kBackup, &state->second.backup},
+                                                        {DataJobKind::kCheck, &state->second.check},
+                                                        {DataJobKind::kPrune, &state->second.prune}};
+  if (const auto found = outcomes.find(job.request.kind); found != outcomes.end())
+    *found->second = {view.now, job.error.empty() ? 0 : found->second->failures + 1, job.error};
+}
+
+void go_on(const DataView& view, DataBook& book, DataJob& job) {
+  job.attempt = 0;
+  job.obstacle.clear();
+  job.since = view.now;
+  if (++job.next >= job.steps.size()) return end_job(view, book, job);
+  const DataStep& step = job.step();
+  if (step.kind == Kind::kStart || step.kind == Kind::kRedeploy) job.stopped.clear();
+  if (step.kind == Kind::kRedeploy) job.holds = false;
+  if (step.kind == Kind::kLoad || step.kind == Kind::kSwap) job.has_replaced = true;
+  if (step.kind != Kind::kStop) return;
+  const std::string& app = job.request.app;
+  for (const nlohmann::json* service :
+       step.volumes.empty() ? view.services_of(app) : view.users_of(app, step.volumes)) {
+    if (!object_at(object_at(*service, "Spec"), "Mode").contains("Replicated")) continue;
+    job.stopped.insert(name_in_stack(*service));
+    const auto runs = [&](const nlohmann::json& task) {
+      return text_at(task, "ServiceID") == text_at(*service, "ID") && task_state(task) == "running";
+    };
+    if (std::any_of(view.docker.tasks.begin(), view.docker.tasks.end(), runs))
+      job.awaited.insert(name_in_stack(*service));
+  }
+}
+
+void add_job(const DataView& view, DataBook& book, const std::string& id, const DataRequest& request,
+             bool is_automatic) {
+  DataJob& job = book.jobs.emplace_back(DataJob{id, request, is_automatic});
+  job.since = view.now;
+  job.from = request.instance;
+  job.steps = {{request.kind == DataJobKind::kDelete ? Kind::kHold : Kind::kPrepare}};
+  if (view.now - request.time >= kRequestLifeSeconds) add_error(job, "it was requested more than an hour ago");
+  if (request.kind == DataJobKind::kOther) add_error(job, "the agent of the swarm's leader is too old for it");
+  if (request.kind != DataJobKind::kDelete && !view.stacks.backups) add_error(job, "the cluster has no backups");
+  if (!job.error.empty()) end_job(view, book, job);
+}
+
+void name_backup(const DataView& view, BackupState& state, DataJob& job) {
+  AppBackup& backup = job.backup;
+  backup.id = fmt::format("{:%Y%m%d-%H%M%S}-{}", fmt::gmtime(view.now), job.id.substr(0, 4));
+  backup.app = job.request.app;
+  backup.time = view.now;
+  backup.kind = job.is_automatic ? BackupKind::kScheduled : BackupKind::kManual;
+  if (job.request.kind == DataJobKind::kRestore) backup.kind = BackupKind::kBeforeRestore;
+  if (view.records.contains(backup.app)) backup.version = view.records.at(backup.app).target.version;
+  if (const ListedApp* listed = view.stacks.find(backup.app)) backup.images = listed->repository;
+  backup.key = state.key;
+  state.doomed.insert(backup.id);  // until it is recorded
+}
+
+Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state, DataJob& job) {
+  const std::string& app = job.request.app;
+  switch (job.request.kind) {
+    case DataJobKind::kBackup:
+      // It would become the newest backup, and in time push out those that have the volume.
+      if (const std::set<std::string> lost = view.lost_volumes(app); !lost.empty())
+        return Failure{fmt::format("{} is lost, and must be restored first", fmt::join(lost, ", "))};
+      return plan_backup(view, app);
+    case DataJobKind::kRestore:
+      if (view.is_deployed(app) || job.request.first.version.empty()) return DataSteps{{Kind::kHold}};
+      return DataSteps{{Kind::kCreate}, {Kind::kHold}};
+    case DataJobKind::kMove:
+      return plan_move(view, job.request);
+    case DataJobKind::kPrune:
+      state.doomed.merge(expired_backups(view, app, state));
+      return DataSteps{{Kind::kExpire}, {Kind::kForget, TRY(any_node(view))}};
+    default:
+      if (view.backups == nullptr) return Failure{std::string("the backups can't be listed")};
+      const std::vector<const AppBackup*> own = own_backups(view, app, state);
+      if (std::ranges::all_of(own, [](const AppBackup* each) { return each->parts.empty() && !each->database; }))
+        return DataSteps();
+      return DataSteps{{Kind::kCheck, TRY(any_node(view))}};
+  }
+}
+
+Result<DataSteps> steps_after_holding(const DataView& view, const DataJob& job) {
+  if (job.request.kind == DataJobKind::kRestore) return plan_restore(view, job.request);
+  if (job.request.kind == DataJobKind::kDelete) return plan_deletion(view, job.request);
+  const std::set<std::string>& volumes = job.step().volumes;
+  const std::string& to = job.steps.back().instance;
+  const auto may_run_there = [&](const nlohmann::json* service) {
+    return view.is_ready(to) && satisfies(*view.node_of(to), own_constraints(*service));
+  };
+  if (view.movable_volumes(job.request.app, job.from) != volumes ||
+      overlap(view.volumes_of(job.request.app)[to], volumes) ||
+      !std::ranges::all_of(view.users_of(job.request.app, volumes), may_run_there))
+    return Failure{std::string("the application or its new node has changed during the first copy")};
+  return DataSteps();
+}
+
+void note_result(DataBook& book, DataJob& job, const StepResult& result, int64_t now) {
+  const DataStep& step = job.step();
+  BackupState& state = book.apps[job.request.app];
+  if (step.kind == Kind::kPrepare) {
+    if (std::exchange(state.key, result.key) != result.key) state.check = state.prune = {now};
+    job.backup.is_sealed = result.is_sealed;
+  }
+  if (step.kind == Kind::kSave)
+    job.backup.parts.push_back({result.snapshot, result.bytes, step.instance, step.volumes, result.pause});
+  if (step.kind == Kind::kSaveDump) job.backup.database = {result.snapshot, result.bytes};
+  if (step.kind == Kind::kCopyOut) {
+    job.snapshot = result.snapshot;
+    job.copied_since = result.since;
+  }
+  if (step.kind == Kind::kRecord) {
+    job.is_recorded = true;
+    state.doomed.erase(job.backup.id);
+    if (job.backup.kind != BackupKind::kBeforeRestore) state.covered = job.backup.time;
+  }
+  if (step.kind == Kind::kClaim || step.kind == Kind::kErase)
+    book.obsolete[step.instance].insert(step.volumes.begin(), step.volumes.end());
+  if (step.kind == Kind::kSwitch && is_move(job))
+    book.obsolete[std::exchange(job.from, step.instance)].insert(step.volumes.begin(), step.volumes.end());
+  if (step.kind == Kind::kForget) state.doomed.clear();
+  if (step.kind == Kind::kCheck) ++state.checks;
+}
+
+// Returns the steps that clean up after the present one has failed.
+DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
+  const DataStep& step = job.step();
+  if (step.kind == Kind::kStart && job.from != job.request.instance) {
+    // The services may have written something on their new node.
+    DataSteps back = plan_handover(job.from, job.request.instance, step.volumes);
+    if (!view.is_ready(job.from)) std::erase_if(back, [](const DataStep& each) { return each.is_run(); });
+    return view.is_ready(job.request.instance) ? back : DataSteps();
+  }
+  DataSteps steps;
+  for (size_t i = 0; i <= job.next; ++i) {
+    const DataStep& done = job.steps[i];
+    if (done.kind == Kind::kCreate && !job.has_replaced) steps.push_back({Kind::kRemove});
+    if (done.kind == Kind::kFetch || done.kind == Kind::kFetchDump)
+      steps.push_back({Kind::kDiscard, done.instance, done.volumes});
+  }
+  return steps;
+}
+
+// A copy is in use again once the ledger or a task has it.
+void forget_obsolete_copies(const DataView& view, DataBook& book) {
+  if (book.obsolete.empty()) return;
+  std::map<std::string, std::string> instances = instances_by_node(view.docker.nodes);
+  NodeVolumes used = volumes_by_instance(view.ledger, DockerView());
+  for (const nlohmann::json& task : view.docker.tasks) {
+    if (should_run(task)) used[instances[text_at(task, "NodeID")]].merge(data_mounts(object_at(task, "Spec")));
+  }
+  const auto erases = [](const DataJob& job) { return job.is_active() && job.request.kind == DataJobKind::kDelete; };
+  if (std::ranges::any_of(book.jobs, erases)) return;  // the ledger has its volume until its last step
+  for (auto& [instance, volumes] : book.obsolete)
+    std::erase_if(volumes, [&, &own = used[instance]](const std::string& each) { return own.contains(each); });
+  std::erase_if(book.obsolete,
+                [&](const auto& each) { return each.second.empty() || view.node_of(each.first) == nullptr; });
+}
+
+}  // namespace
+
+void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book) {
+  std::erase_if(book.jobs,
+                [&](const DataJob& job) { return !job.is_active() && view.now - job.since >= kJobKeptSeconds; });
+  follow_schedules(view, book);
+  forget_obsolete_copies(view, book);
+  for (const auto& [id, request] : requests) {
+    const bool must_wait = is_busy(book, request.app) || (request.source && is_busy(book, request.source->app));
+    if (!must_wait && std::ranges::count(book.jobs, id, &DataJob::id) == 0) add_job(view, book, id, request, false);
+  }
+  // restic takes a good part of a small node.
+  const size_t limit = 1 + view.docker.nodes.size() / kNodesPerAutomaticJob;
+  for (const auto& [app, state] : book.apps) {
+    if (std::cmp_greater_equal(std::ranges::count_if(book.jobs, &DataJob::is_active), limit)) break;
+    if (const std::optional<DataJobKind> kind = due_job(view, app, state); kind && !is_busy(book, app)) {
+      const std::string id = short_hash(fmt::format("{} {} {}", app, view.now, book.jobs.size())).substr(0, 8);
+      add_job(view, book, id, {*kind, app, view.now}, true);
+    }
+  }
+}
+
+void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
+  note_result(book, job, result, view.now);
+  BackupState& state = book.apps[job.request.app];
+  Result<DataSteps> more = DataSteps();
+  if (job.step().kind == Kind::kPrepare) more = steps_after_preparing(view, state, job);
+  if (job.step().kind == Kind::kHold) more = steps_after_holding(view, job);
+  if (!more.ok()) return fail_step(view, book, job, more.error().message);
+  for (const DataStep& step : *more) {
+    if (step.kind == Kind::kRecord) name_backup(view, state, job);
+    if (step.kind == Kind::kSave || step.kind == Kind::kCopyOut) state.doomed.insert(kDraftTag);
+    job.steps.push_back(step);
+  }
+  go_on(view, book, job);
+}
+
+void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost) {
+  const Kind kind = job.step().kind;
+  if (kind == Kind::kDiscard || kind == Kind::kRemove) return go_on(view, book, job);
+  if (kind == Kind::kLoad && !is_lost && job.attempt == 0) job.has_replaced = false;  // PostgreSQL has rolled it back
+  const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !(is_move(job) && job.holds);
+  if (is_worth_repeating ||
+      ((is_lost || kind == Kind::kSwap) && must_be_finished(job) && view.node_of(job.step().instance) != nullptr)) {
+    ++job.attempt;
+    job.since = view.now;
+    job.obstacle = why;
+    return;
+  }
+  add_error(job, job.step().is_run() ? fmt::format("{} failed: {}", step_text(job), why) : why);
+  const DataSteps cleanup = steps_after_failure(view, job);
+  job.steps.resize(job.next + 1);
+  job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
+  job.stopped.clear();
+  job.holds = kind == Kind::kStart;
+  go_on(view, book, job);
+}
+
+Run run_of(const DataJob& job) {
+  Run run{job.request.app, fmt::format("{}-{}-{}", job.id, job.next, job.attempt), to_string(job.request.kind),
+          RunKind::kData};
+  run.timeout = is_move(job) && job.holds ? kHandoverTimeoutSeconds : kDataRunTimeoutSeconds;
+  return run;
+}
+
+bool are_tasks_stopped(const DataView& view, const DataJob& job) {
+  if (job.stopped.empty()) return true;
+  std::set<std::string> ids;
+  for (const nlohmann::json* service : view.services_of(job.request.app)) {
+    if (!job.stopped.contains(name_in_stack(*service))) continue;
+    if (number_at(object_at(object_at(object_at(*service, "Spec"), "Mode"), "Replicated"), "Replicas") > 0)
+      return false;
+    ids.insert(text_at(*service, "ID"));
+  }
+  // A node that is down reports no end. No run begins there until it is back, and has reported.
+  std::set<std::string> silent;
+  for (const nlohmann::json& node : view.docker.nodes) {
+    if (text_at(object_at(node, "Status"), "State") == "down") silent.insert(text_at(node, "ID"));
+  }
+  const std::map<std::string, std::string> known = instances_by_node(view.docker.nodes);
+  return std::none_of(view.docker.tasks.begin(), view.docker.tasks.end(), [&](const nlohmann::json& task) {
+    const std::string node = text_at(task, "NodeID");
+    return ids.contains(text_at(task, "ServiceID")) && may_still_run(task) && known.contains(node) &&
+           !silent.contains(node);
+  });
+}
+
+Result<bool> may_run(const DataView& view, const DataJob& job) {
+  const std::string& instance = job.step().instance;
+  const int64_t waited = view.now - job.since;
+  if (view.is_ready(instance))
+    return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
+  const bool is_urgent = (is_move(job) && job.holds) || job.step().kind == Kind::kDiscard;
+  if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && view.node_of(instance) != nullptr)))
+    return false;
+  return Failure{fmt::format("the node is {}", view.node_of(instance) == nullptr ? "gone" : "not ready")};
+}
+
+Result<bool> have_started(const DataView& view, const DataJob& job, const std::vector<ServiceView>& services) {
+  const std::string& instance = job.step().instance;
+  if (!overlap(view.volumes_of(job.request.app)[instance], job.step().volumes)) return Failure{instance + " is gone"};
+  const int64_t waited = view.now - job.since;
+  for (const ServiceView& each : services) {
+    if (!job.awaited.contains(each.name) || (each.desired > 0 && each.running >= each.desired)) continue;
+    // Only the node can tell what was written there.
+    if (!view.is_ready(instance) || waited < (each.why.empty() ? kRestartTimeoutSeconds : kRestartGraceSeconds))
+      return false;
+    return Failure{
+        fmt::format("{} does not start on {}{}{}", each.name, instance, each.why.empty() ? "" : ": ", each.why)};
+  }
+  return true;
+}
+
+std::string step_text(const DataJob& job) {
+  static const std::map<Kind, const char*> kTexts = {
+      {Kind::kPrepare, "Preparing"},
+      {Kind::kCreate, "Deploying {app} without tasks"},
+      {Kind::kHold, "Waiting for the deploys and runs of {app}"},
+      {Kind::kStop, "Stopping the tasks"},
+      {Kind::kRecord, "Saving the version and the secrets"},
+      {Kind::kSwitch, "Assigning {volumes} to {node}"},
+      {Kind::kRelease, "Updating the list of volumes"},
+      {Kind::kStart, "Starting the tasks on {node}"},
+      {Kind::kRedeploy, "Running the migrations, and starting the tasks"},
+      {Kind::kRemove, "Removing {app} again"},
+      {Kind::kExpire, "Deleting expired backups"},
+      {Kind::kPull, "Pulling the image of {service} on {node}"},
+      {Kind::kClaim, "Creating {volumes} on {node}"},
+      {Kind::kConnect, "Connecting to the database from {node}"},
+      {Kind::kDump, "Dumping the database on {node}"},
+      {Kind::kSaveDump, "Saving the dump on {node}"},
+      {Kind::kSave, "Saving {volumes} on {node}"},
+      {Kind::kCopyOut, "Copying {volumes} from {node}"},
+      {Kind::kCopyIn, "Copying {volumes} to {node}"},
+      {Kind::kFetch, "Fetching {volumes} to {node}"},
+      {Kind::kFetchDump, "Fetching the dump to {node}"},
+      {Kind::kLoad, "Loading the database from {node}"},
+      {Kind::kSwap, "Replacing the files of {volumes} on {node}"},
+      {Kind::kDiscard, "Cleaning up on {node}"},
+      {Kind::kErase, "Deleting the files of {volumes} on {node}"},
+      {Kind::kCheck, "Reading the backups on {node}"},
+      {Kind::kForget, "Pruning the repository on {node}"},
+      {Kind::kOther, "Taking a step of a later version"}};
+  const DataStep& step = job.step();
+  return fmt::format(
+      fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
+      fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,49 @@
+// The life of a job on an application's data: when it begins, what follows each step, and what follows a failure. These
+// are pure functions; node/apps/data/data_keeper.h takes the steps.
+//
+// An application has one job at a time. The book is stored before each step, and each step can be repeated, so a new
+// leader goes on where the last one was.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/apps/data/data_view.h"
+#include "records/runs.h"
+
+namespace terrace::node {
+
+// The tag of the snapshots that only serve to make the next one quick.
+inline constexpr const char* kDraftTag = "draft";
+
+// What a step has found out.
+struct StepResult {
+  std::string snapshot = {};
+  uint64_t bytes = 0;
+  uint64_t since = 0;  // see DataJob::copied_since
+  uint64_t pause = 0;
+  std::string key = {};
+  bool is_sealed = false;
+};
+
+// Begins the requested jobs, by their IDs, and those that are due. Forgets what is over.
+void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book);
+
+// `job` is one of the book's.
+void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result);
+// `why` is a sentence without its capital and its period. With `is_lost`, it is unknown what the step's run has done.
+void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost = false);
+
+// Returns the run of the job's present step.
+Run run_of(const DataJob& job);
+// Returns whether all tasks have ended that must not run during the job's present step.
+bool are_tasks_stopped(const DataView& view, const DataJob& job);
+// Returns whether the present step, a run, may begin. Fails if its node is not worth waiting for.
+Result<bool> may_run(const DataView& view, const DataJob& job);
+// Returns whether the services of a move run again. Fails if they will not.
+Result<bool> have_started(const DataView& view, const DataJob& job, const std::vector<ServiceView>& services);
+
+// Returns what the job is doing, such as "Saving shop_data on i-1".
+std::string step_text(const DataJob& job);
+
+}  // namespace terrace::node

@@ -1,0 +1,224 @@
+// A pass over all jobs. data_steps.cpp has the single steps.
+#include "node/apps/data/data_keeper.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/age.h"
+#include "base/json_fields.h"
+#include "base/try.h"
+#include "node/apps/compat/compose.h"
+#include "node/apps/data/data_report.h"
+#include "node/apps/tasks/balance.h"
+#include "node/apps/tasks/service_labels.h"
+#include "node/apps/tasks/service_update.h"
+#include "node/repair/volume_watch.h"
+
+namespace terrace::node {
+
+namespace {
+
+const DataJob* active_job(const DataBook& book, const std::string& app) {
+  const auto found =
+      std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
+  return found == book.jobs.end() ? nullptr : &*found;
+}
+
+// Returns the spec that stops a service for its application's job, or starts it again, if either is due.
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, nlohmann::json service) {
+  const uint64_t replicas = wanted_replicas(service);
+  const bool is_stopped = spec_labels(service).contains(kStoppedLabel);
+  const bool must_stop = job != nullptr && job->stopped.contains(name_in_stack(service));
+  nlohmann::json& spec = service["Spec"];
+  if (must_stop) {
+    if (number_at(object_at(spec["Mode"], "Replicated"), "Replicas") == 0) return std::nullopt;
+    spec["Labels"][kStoppedLabel] = std::to_string(replicas);
+    spec["Labels"].erase(kMovingLabel);
+    spec["Mode"]["Replicated"]["Replicas"] = 0;
+    return spec;
+  }
+  // A deploy starts it after its migrations.
+  if (!is_stopped || (job != nullptr && job->step().kind == DataStep::kRedeploy)) return std::nullopt;
+  spec["Labels"].erase(kStoppedLabel);
+  spec["Mode"]["Replicated"]["Replicas"] = replicas;
+  return held_spec({}, service, view.ledger, view.docker.nodes).value_or(spec);
+}
+
+}  // namespace
+
+void DataKeeper::reset() {
+  book_.reset();
+  index_.reset();
+  background_.clear();
+  lists_requests_ = true;
+}
+
+DataView DataKeeper::view() const {
+  return {whole_seconds(parts_.loop.clock().wall()),
+          parts_.observed.docker(),
+          parts_.volumes.ledger(),
+          parts_.observed.records(),
+          parts_.stacks.settings(),
+          index_.backups()};
+}
+
+const Run* DataKeeper::booked_run(const DataJob& job) const {
+  const std::vector<Run>& runs = parts_.runs.book().runs;
+  const auto found = std::ranges::find(runs, run_of(job).name(), &Run::name);
+  return found == runs.end() ? nullptr : &*found;
+}
+
+std::optional<std::vector<Run>> DataKeeper::wanted_runs() const {
+  if (!is_loaded()) return std::nullopt;
+  std::vector<Run> runs;
+  for (const DataJob& job : book_.value().jobs) {
+    if (!job.is_active() || !job.step().is_run()) continue;
+    const Result<bool> may = may_run(view(), job);
+    if (booked_run(job) != nullptr || (may.ok() && *may)) runs.push_back(run_of(job));
+  }
+  return runs;
+}
+
+std::set<std::string> DataKeeper::held_apps() const {
+  std::set<std::string> held;
+  for (const DataJob& job : book_.value().jobs) {
+    if (job.holds) held.insert(job.request.app);
+  }
+  if (is_loaded()) return held;
+  for (const nlohmann::json& service : parts_.observed.docker().services) {
+    if (spec_labels(service).contains(kStoppedLabel)) held.insert(text_at(spec_labels(service), kStackLabel));
+  }
+  return held;
+}
+
+Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
+  if (!is_loaded() || !parts_.stacks.was_read()) co_return Failure{std::string("the jobs are not known yet")};
+  const DataJob* job = active_job(book_.value(), run.app);
+  if (job == nullptr || run_of(*job).id != run.id) co_return fail_with(Error::kRefused, "its job no longer needs it");
+  const auto state = book_.value().apps.find(run.app);
+  const std::string key = state == book_.value().apps.end() ? "" : state->second.key;
+  Result<RunAccess> access = co_await access_.access_for(*job, parts_.stacks.settings().backups, key);
+  if (!access.ok()) co_return Failure{access.error()};
+  co_return data_run_spec(view(), book_.value(), *job, std::move(*access));
+}
+
+bool DataKeeper::can_return(const VolumeHome& home) const {
+  if (!parts_.stacks.was_read() || !is_loaded()) return true;
+  if (!parts_.stacks.settings().backups) return false;
+  if (index_.backups() == nullptr) return true;
+  const DataJob* job = active_job(book_.value(), home.app);
+  if (job != nullptr && job->request.kind == DataJobKind::kMove && job->holds) return true;
+  return std::ranges::any_of(home.volumes,
+                             [&](const std::string& each) { return view().backed_up(home.app, each) > 0; });
+}
+
+void DataKeeper::add_to(AppsReport& report) const {
+  if (!is_loaded() || !parts_.volumes.is_loaded() || !parts_.stacks.was_read()) return;
+  add_data_report(report, view(), book_.value(), parts_.observed.reports());
+  if (parts_.stacks.settings().backups)
+    std::ranges::move(index_.problems(), std::back_inserter(report.data.value().problems));
+}
+
+Task<Status<>> DataKeeper::read_requests() {
+  static const RE2 kId("[0-9a-f]{8}");
+  const Result<std::vector<std::string>> keys = co_await parts_.store.list_keys(kDataRequest.prefix());
+  if (!keys.ok()) co_return Failure{keys.error()};
+  std::map<std::string, DataRequest> requests;
+  for (const std::string& key : *keys) {
+    const std::string id = kDataRequest.names_in(key).value_or(std::vector<std::string>(1)).front();
+    if (!RE2::FullMatch(id, kId)) continue;
+    const Result<Stored<DataRequest>> stored = co_await kDataRequest.of(id).read(parts_.store);
+    if (!stored.ok() && stored.error().code != Error::kDamaged) co_return Failure{stored.error()};
+    warnings_.check(key, stored);
+    if (!stored.ok()) continue;
+    if (const std::optional<DataRequest>& request = stored->value; request && check_app_name(request->app).ok())
+      requests[id] = *request;
+  }
+  requests_ = std::move(requests);
+  lists_requests_ = false;
+  co_return Status<>();
+}
+
+Task<Status<>> DataKeeper::delete_recorded_requests() {
+  for (const DataJob& job : book_.value().jobs) {
+    if (!requests_.contains(job.id)) continue;
+    const std::string key = kDataRequest.of(job.id).key;
+    CO_TRY(co_await parts_.store.erase(key));
+    requests_.erase(job.id);
+  }
+  co_return Status<>();
+}
+
+Task<Status<>> DataKeeper::write(DataBook next) {
+  const std::vector<DataJob> before = book_.value().jobs;
+  CO_TRY(co_await book_.update(next));
+  for (const DataJob& job : next.jobs) {
+    const auto known = std::ranges::find(before, job.id, &DataJob::id);
+    if (known != before.end() && *known == job) continue;
+    const std::string end = job.error.empty() ? "done" : job.error;
+    parts_.log.write(LogLevel::kInfo, fmt::format("{} {} of {}: {}", to_string(job.request.kind), job.id,
+                                                  job.request.app, job.is_active() ? step_text(job) : end));
+    parts_.hurry();
+  }
+  co_return Status<>();
+}
+
+Task<Status<>> DataKeeper::stop_and_start_services() {
+  for (const nlohmann::json& service : parts_.observed.docker().services) {
+    const DataJob* job = active_job(book_.value(), text_at(spec_labels(service), kStackLabel));
+    if (job == nullptr && !spec_labels(service).contains(kStoppedLabel)) continue;
+    std::optional<nlohmann::json> spec = spec_for_job(view(), job, service);
+    if (!spec) continue;
+    CO_TRY(co_await update_service(parts_.docker, service, std::move(*spec)));
+    parts_.hurry();
+  }
+  co_return Status<>();
+}
+
+Task<Status<>> DataKeeper::remove_secrets() {
+  const nlohmann::json& services = parts_.observed.docker().services;
+  const bool has_runs = std::any_of(services.begin(), services.end(), [](const nlohmann::json& each) {
+    return spec_labels(each).contains(kDataRunLabel);
+  });
+  may_have_secrets_ = may_have_secrets_ || has_runs;
+  if (!may_have_secrets_ || has_runs || std::ranges::any_of(book_.value().jobs, &DataJob::is_active))
+    co_return Status<>();
+  CO_TRY(co_await access_.remove_secrets());
+  may_have_secrets_ = false;
+  co_return Status<>();
+}
+
+Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
+  if (lists_requests_) {
+    const Status<> read = co_await read_requests();
+    warnings_.check("reading the requests for jobs on data", read);
+  }
+  DataBook book = book_.value();
+  const bool has_data = !parts_.volumes.ledger().empty() || !book.jobs.empty() ||
+                        std::ranges::any_of(book.apps, [](const auto& each) { return !each.second.key.empty(); });
+  if (const auto& backups = parts_.stacks.settings().backups; backups && has_data) index_.refresh(backups->bucket);
+  for (DataJob& job : book.jobs) {
+    if (!job.is_active()) continue;
+    const Progress progress = co_await take_step(job, is_deploying);
+    if (!progress.ok() && progress.error().code == Error::kConflict) {
+      warnings_.check("a step of " + job.request.app, progress);
+    } else if (!progress.ok()) {
+      fail_step(view(), book, job, progress.error().message, progress.error().code == Error::kInterrupted);
+    } else if (const std::optional<StepResult>& result = *progress) {
+      finish_step(view(), book, job, *result);
+    }
+  }
+  begin_jobs(view(), requests_, book);
+  if (book != book_.value()) CO_TRY(co_await write(book));
+  std::erase_if(background_, [&](const auto& each) {
+    return std::ranges::none_of(book.jobs,
+                                [&](const DataJob& job) { return job.is_active() && run_of(job).id == each.first; });
+  });
+  CO_TRY(co_await stop_and_start_services());
+  CO_TRY(co_await delete_recorded_requests());
+  co_return co_await remove_secrets();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,208 @@
+#include "node/apps/data/data_runs.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <re2/re2.h>
+
+#include "base/embedded.h"
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "node/apps/data/backup_schedule.h"
+#include "node/apps/data/data_plans.h"
+#include "node/apps/data/writer_pause.h"
+#include "node/apps/tasks/service_labels.h"
+#include "node/repair/volume_watch.h"
+#include "node/swarm/departures.h"
+#include "records/node_condition.h"
+
+namespace terrace::node {
+
+std::span<const EmbeddedFile> data_scripts();
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kNoProgram = "/terrace-pulls-this-image";  // so that nothing of the image runs
+constexpr uint64_t kCheckedParts = 10;
+
+std::string data_script(std::string_view name) {
+  return std::string(std::ranges::find(data_scripts(), name, &EmbeddedFile::path)->content);
+}
+
+// A volume that a run creates gets the driver and the labels that its services would give it.
+Json volume_mount(const DataView& view, const std::string& app, const std::string& volume) {
+  Json options{{"Labels", {{kStackLabel, app}}}};
+  for (const Json* service : view.users_of(app, {volume})) {
+    const Json& container = object_at(object_at(object_at(*service, "Spec"), "TaskTemplate"), "ContainerSpec");
+    for (const Json& mount : list_at(container, "Mounts")) {
+      if (text_at(mount, "Source") == volume) options.update(object_at(mount, "VolumeOptions"));
+    }
+  }
+  options.erase("Subpath");
+  options["NoCopy"] = true;
+  return {{"Type", "volume"}, {"Source", volume}, {"Target", "/volumes/" + volume}, {"VolumeOptions", options}};
+}
+
+Json data_mounts_of(const DataView& view, const DataJob& job) {
+  const DataStep& step = job.step();
+  Json mounts = Json::array();
+  for (const std::string& volume : step.volumes) mounts.push_back(volume_mount(view, job.request.app, volume));
+  // The names of applications' volumes have an underscore, unless they may use any name anyway.
+  if (step.volumes.empty() && step.kind != DataStep::kCheck && step.kind != DataStep::kForget)
+    mounts.push_back({{"Type", "volume"}, {"Source", "terrace-dump-" + job.request.app}, {"Target", "/database"}});
+  return mounts;
+}
+
+std::map<std::string, std::string> script_variables(const DataView& view, const DataBook& book, const DataJob& job) {
+  const DataStep& step = job.step();
+  const std::string& app = job.request.app;
+  const BackupState state = book.apps.contains(app) ? book.apps.at(app) : BackupState();
+  std::vector<std::string> words;
+  switch (step.kind) {
+    case DataStep::kClaim:
+      for (const std::string& volume : step.volumes) {
+        if (!book.obsolete.contains(step.instance) || !book.obsolete.at(step.instance).contains(volume))
+          words.push_back(volume);
+      }
+      return {{"UNKNOWN", joined(words, " ")}};
+    case DataStep::kSave:
+    case DataStep::kSaveDump:
+      return {{"TAG", job.backup.id}, {"MAX_PAUSE", std::to_string(view.stacks.backups.value().max_pause)}};
+    case DataStep::kCopyOut:
+    case DataStep::kCopyIn:
+      return {{"SNAPSHOT", job.snapshot}, {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
+    case DataStep::kFetch:
+    case DataStep::kFetchDump:
+      for (const std::string& volume : step.volumes)
+        words.push_back(volume + "=" + renamed_volume(volume, app, job.request.source.value().app));
+      return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
+    case DataStep::kCheck:
+      for (const AppBackup* backup : own_backups(view, app, state)) {
+        for (const BackupPart& part : backup->parts) words.push_back(part.snapshot);
+        if (backup->database) words.push_back(backup->database->snapshot);
+      }
+      // Only a check of everything can clear a failure.
+      return {{"SNAPSHOTS", joined(words, " ")},
+              {"SUBSET", job.is_automatic && state.check.failures == 0
+                             ? fmt::format("{}/{}", state.checks % kCheckedParts + 1, kCheckedParts)
+                             : "100%"}};
+    case DataStep::kForget:
+      // restic would take no tag for all snapshots.
+      return {{"TAGS", fmt::format("{} {}", kDraftTag, fmt::join(state.doomed, " "))}};
+    default:
+      return {};
+  }
+}
+
+Json script_container(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
+  const DataStep& step = job.step();
+  const bool is_postgres = needs_database(step.kind);
+  Json container{
+      {"Image", access.image},
+      {"Command", {"sh", "-c", data_script(is_postgres ? "postgres.sh" : "restic.sh"), "sh", to_string(step.kind)}},
+      {"Mounts", data_mounts_of(view, job)},
+      {"User", "0"},
+      {"StopSignal", "SIGKILL"},
+      // restic tells by it whether a lock is that of a dead process.
+      {"Hostname", run_of(job).id}};
+  access.environment.merge(script_variables(view, book, job));
+  access.environment["NODE"] = step.instance;
+  for (const auto& [name, value] : access.environment) container["Env"].push_back(name + "=" + value);
+  if (is_postgres) container["CapabilityDrop"] = Json::array({"ALL"});
+  if (step.kind == DataStep::kSave) container["Labels"][kPauseLabel] = access.environment["MAX_PAUSE"];
+  if (!access.secret_id.empty())
+    container["Secrets"].push_back({{"SecretID", access.secret_id},
+                                    {"SecretName", access.secret_name},
+                                    {"File", {{"Name", "password"}, {"UID", "0"}, {"GID", "0"}, {"Mode", 0400}}}});
+  return container;
+}
+
+// restic and PostgreSQL print the cause first, and a summary or advice last.
+std::string cause_in(const std::vector<LogLine>& lines, const std::string& otherwise) {
+  static const RE2 kFullDisk("(?i)no space left on device"), kError(R"((?i)(?:^|: )(?:fatal|error)\b[:\s]*(.*))");
+  std::vector<std::string> causes;
+  for (const LogLine& line : lines) {
+    std::string cause;
+    if (RE2::PartialMatch(line.text, kFullDisk)) return "the node's disk is full";
+    if (RE2::PartialMatch(line.text, kError, &cause) || line.text.find("invalid data") != std::string::npos ||
+        line.text.starts_with("ignoring error") || line.text.starts_with("pack "))
+      causes.push_back(one_line(cause.empty() ? line.text : cause));
+  }
+  if (causes.empty()) return lines.empty() ? otherwise : otherwise + ": " + one_line(lines.back().text);
+  return causes.size() == 1 ? causes.back() : fmt::format("{} ({})", causes.back(), causes.front());
+}
+
+}  // namespace
+
+bool needs_repository(DataStep::Kind kind) {
+  using enum DataStep::Kind;
+  return std::ranges::count(std::array{kSaveDump, kSave, kCopyOut, kCopyIn, kFetch, kFetchDump, kCheck, kForget},
+                            kind) > 0;
+}
+
+bool needs_database(DataStep::Kind kind) {
+  return kind == DataStep::kConnect || kind == DataStep::kDump || kind == DataStep::kLoad;
+}
+
+Result<std::map<std::string, std::string>> libpq_variables(const std::string& url) {
+  static const RE2 kUrl(R"(postgres(?:ql)?://([^:@/]+):([^@/]*)@([\w.-]+)(?::(\d+))?/([^?]+)(?:\?.*)?)");
+  std::string user, password, host, port, database;
+  if (!RE2::FullMatch(url, kUrl, &user, &password, &host, &port, &database))
+    return Failure{std::string("the secret database_url is not of the form postgres://USER:PASSWORD@HOST/DATABASE")};
+  return std::map<std::string, std::string>{{"PGUSER", percent_decode(user)},
+                                            {"PGPASSWORD", percent_decode(password)},
+                                            {"PGHOST", host},
+                                            {"PGPORT", port.empty() ? "5432" : port},
+                                            {"PGDATABASE", percent_decode(database)},
+                                            {"PGSSLMODE", "require"},
+                                            {"PGCONNECT_TIMEOUT", "20"}};
+}
+
+Result<Json> data_run_spec(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
+  const DataStep& step = job.step();
+  const Run run = run_of(job);
+  Json task{{"RestartPolicy", {{"Condition", "none"}}},
+            {"Placement", {{"Constraints", Json::array({"node.labels.instance == " + step.instance})}}}};
+  Json& container = task["ContainerSpec"];
+  if (step.kind == DataStep::kPull) {
+    const std::vector<const Json*> services = view.services_of(run.app);
+    const auto found = std::ranges::find(services, step.service, [](const Json* each) { return name_in_stack(*each); });
+    if (found == services.end()) return fail_with(Error::kRefused, step.service + " no longer exists");
+    container = {
+        {"Image", image_of(**found)}, {"Command", Json::array({kNoProgram})}, {"CapabilityDrop", Json::array({"ALL"})}};
+  } else {
+    container = script_container(view, book, job, std::move(access));
+  }
+  container["Labels"][kRunLabel] = run.id;
+  container["Labels"][kDataRunLabel] = job.id;
+  // Only there does restic get the node's role. psql runs what a dump says, and so must not.
+  if (needs_repository(step.kind)) task["Networks"].push_back({{"Target", "host"}});
+  return Json{{"Name", run.name()},
+              {"Labels", {{kRunLabel, run.id}, {kDataRunLabel, job.id}}},
+              {"TaskTemplate", std::move(task)},
+              {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
+              {"EndpointSpec", {{"Mode", "dnsrr"}}}};
+}
+
+bool has_pulled(const Run& run) {
+  return run.why.find(kNoProgram) != std::string::npos;
+}
+
+Result<StepResult> read_run_output(const DataStep& step, const Run& run, const std::vector<LogLine>& lines) {
+  if (run.state != RunState::kSucceeded) return Failure{cause_in(lines, run.why)};
+  static const RE2 kResult(R"(result snapshot=([0-9a-f]{8,64}) kib=(\d+) since=(\d+) pause=(\d+))");
+  StepResult result;
+  const bool saves =
+      step.kind == DataStep::kSave || step.kind == DataStep::kSaveDump || step.kind == DataStep::kCopyOut;
+  if (saves && (lines.empty() || !RE2::FullMatch(lines.back().text, kResult, &result.snapshot, &result.bytes,
+                                                 &result.since, &result.pause)))
+    return Failure{std::string("its result can't be read from the node")};
+  result.bytes <<= 10U;
+  return result;
+}
+
+}  // namespace terrace::node

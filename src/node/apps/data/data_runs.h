@@ -1,0 +1,38 @@
+// The services of the runs that copy data, and what their output says. The programs are in scripts/.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/apps/data/data_jobs.h"
+#include "records/logs.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kDefaultResticImage = "ghcr.io/restic/restic:0.18.1";
+
+// What a run needs beyond its job.
+struct RunAccess {
+  std::string image;
+  std::map<std::string, std::string> environment = {};
+  std::string secret_id = {};  // of the Docker secret with its password; empty if it needs none
+  std::string secret_name = {};
+};
+
+// Return whether a step needs restic's repository, and the application's database.
+bool needs_repository(DataStep::Kind kind);
+bool needs_database(DataStep::Kind kind);
+
+// Splits a database's URL into libpq's variables. The password is under PGPASSWORD.
+Result<std::map<std::string, std::string>> libpq_variables(const std::string& url);
+
+// Returns the spec of the service for the job's present step.
+Result<nlohmann::json> data_run_spec(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access);
+
+// Returns the result of a run that has ended with an exit code, or its cause.
+Result<StepResult> read_run_output(const DataStep& step, const Run& run, const std::vector<LogLine>& lines);
+// Returns whether a run of the kind kPull has found its image.
+bool has_pulled(const Run& run);
+
+}  // namespace terrace::node

@@ -1,0 +1,217 @@
+// The single steps of the DataKeeper.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "base/try.h"
+#include "node/apps/data/backup_keys.h"
+#include "node/apps/data/data_keeper.h"
+#include "node/apps/data/data_plans.h"
+#include "node/apps/deploy/deployment.h"
+#include "node/apps/tasks/logs.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+namespace {
+
+using StepProgress = Result<std::optional<StepResult>>;
+
+constexpr int64_t kStepWaitSeconds = 1500;  // longer than a deploy and its rollback
+constexpr size_t kRunOutputBytes = 1U << 20U;
+
+StepProgress done_if(bool is_done) {
+  return is_done ? std::optional(StepResult()) : std::nullopt;
+}
+
+StepProgress wait_for(bool is_done, int64_t waited, const std::string& otherwise) {
+  if (!is_done && waited >= kStepWaitSeconds) return Failure{otherwise};
+  return done_if(is_done);
+}
+
+Failure<Error> try_again(const Error& error) {
+  return fail_with(Error::kConflict, error.message);
+}
+
+Task<void> store_outcome(std::shared_ptr<StepProgress> outcome, Task<Result<StepResult>> work,
+                         std::function<void()> hurry) {
+  const Result<StepResult> result = co_await catch_exceptions(std::move(work));
+  *outcome = result.ok() ? StepProgress(std::optional(*result)) : StepProgress(Failure{result.error().message});
+  hurry();
+}
+
+}  // namespace
+
+DataKeeper::Progress DataKeeper::in_background(const DataJob& job,
+                                               const std::function<Task<Result<StepResult>>()>& work) {
+  std::shared_ptr<Progress>& outcome = background_[run_of(job).id];
+  if (!outcome) {
+    outcome = std::make_shared<Progress>(done_if(false));
+    parts_.loop.spawn(store_outcome(outcome, work(), parts_.hurry));
+  }
+  return *outcome;
+}
+
+Task<Result<StepResult>> DataKeeper::prepare(std::string app, std::string bucket) {
+  // A restore may have copied backups from another bucket.
+  const Status<> listed = co_await index_.read(bucket);
+  if (!listed.ok() && listed.error().code == Error::kNotFound)
+    co_return Failure{fmt::format("the bucket {} does not exist. Run \"terrace up backups\"", bucket)};
+  if (!listed.ok()) co_return Failure{listed.error()};
+  const Result<BackupKey> key = co_await ensure_backup_key(parts_.client, parts_.random, parts_.settings.cluster);
+  if (!key.ok()) co_return Failure{key.error()};
+  BucketStore store(parts_.client, bucket);
+  const Result<bool> is_sealed =
+      co_await seal_backup_password(parts_.client, parts_.random, store, parts_.settings.cluster, app, *key);
+  if (!is_sealed.ok()) co_return Failure{is_sealed.error()};
+  co_return StepResult{.key = key->id(), .is_sealed = *is_sealed};
+}
+
+Task<Result<StepResult>> DataKeeper::record(AppBackup backup, std::string bucket) {
+  const std::string& cluster = backup.cluster = parts_.settings.cluster;
+  const AppRecord* current = parts_.observed.record(backup.app);
+  const AppRecord record = current == nullptr ? AppRecord() : *current;
+  // A removed application has only its last request.
+  if (backup.version.empty() && parts_.desired.apps().contains(backup.app))
+    backup.version = parts_.desired.apps().at(backup.app).version;
+  const Variables variables = platform_variables(parts_.settings, parts_.stacks.settings().find(backup.app));
+  const Result<BackedUpApp> app =
+      co_await read_deployed_app(parts_.client, parts_.store, cluster, backup.app, backup.version, record, variables);
+  if (!app.ok()) co_return Failure{app.error()};
+  const Result<std::optional<std::string>> found =
+      co_await find_backup_password(parts_.client, cluster, backup.app, backup.key);
+  if (!found.ok()) co_return Failure{found.error()};
+  const std::optional<std::string>& password = *found;
+  if (!password) co_return Failure{std::string("the cluster's key has changed during the backup")};
+  BucketStore store(parts_.client, bucket);
+  CO_TRY(co_await record_backup(store, parts_.random, backup, *app, *password));
+  (void)co_await index_.read(bucket);  // or else within a minute
+  co_return StepResult();
+}
+
+Task<Result<StepResult>> DataKeeper::expire(std::string app, std::set<std::string> ids, std::string bucket) {
+  BucketStore store(parts_.client, bucket);
+  ids.erase(kDraftTag);
+  CO_TRY(co_await delete_backups(store, app, ids));
+  CO_TRY(co_await index_.read(bucket));
+  co_return StepResult();
+}
+
+Task<Result<StepResult>> DataKeeper::read_output(DataStep step, Run run) {
+  const std::string path = "/services/" + run.name() + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail=200";
+  const Result<std::string, DockerError> output = co_await parts_.docker.read(path, kRunOutputBytes);
+  co_return read_run_output(step, run, output.ok() ? log_lines(*output, "", {}).lines : std::vector<LogLine>());
+}
+
+DataKeeper::Progress DataKeeper::follow_run(const DataJob& job) {
+  const Run* run = booked_run(job);
+  if (run == nullptr || run->is_active()) {
+    // A node that is drained or paused may finish its run.
+    const Result<bool> may = run != nullptr && run->state == RunState::kRunning ? true : may_run(view(), job);
+    return may.ok() ? done_if(false) : Failure{may.error()};
+  }
+  if (job.step().kind == DataStep::kPull && has_pulled(*run)) return done_if(true);
+  // Docker reports these after its own restart, and after a reboot.
+  const bool is_killed = run->exit_code == 137 || run->exit_code == 255;
+  if (run->state == RunState::kLost || is_killed || (!run->exit_code && !run->instance.empty()))
+    return fail_with(Error::kInterrupted, run->why);
+  if (!run->exit_code) return Failure{run->why};
+  return in_background(job, [&] { return read_output(job.step(), *run); });
+}
+
+DataKeeper::Progress DataKeeper::hold(DataJob& job, bool is_deploying) const {
+  const std::string& app = job.request.app;
+  const int64_t waited = view().now - job.since;
+  if (!job.holds) {
+    job.holds = !is_deploying && view().is_settled(app);
+    return wait_for(false, job.holds ? 0 : waited, "a deploy of the application has not ended");
+  }
+  const auto is_own = [&](const Run& run) { return run.app == app && run.is_active() && run.kind != RunKind::kData; };
+  return wait_for(std::ranges::none_of(parts_.runs.book().runs, is_own), waited,
+                  "a run of the application has not ended");
+}
+
+Task<DataKeeper::Progress> DataKeeper::change_ledger(DataJob job) {
+  VolumeLedger ledger = job.step().kind == DataStep::kSwitch
+                            ? ledger_after_switch(view(), job.request.app, job.step(), job.from)
+                            : ledger_after_release(view(), job.request, job.step());
+  const Status<> written = co_await parts_.volumes.replace(std::move(ledger));
+  if (!written.ok()) co_return try_again(written.error());
+  co_return done_if(true);
+}
+
+// Writes the application's request as an operator would, and waits for its end. Another request may take its place.
+Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
+  const std::string& app = job.request.app;
+  const DataStep::Kind kind = job.step().kind;
+  if (parts_.desired.unreadable().contains(app)) co_return Failure{parts_.desired.unreadable().at(app).message};
+  DesiredApp desired = parts_.desired.apps().contains(app) ? parts_.desired.apps().at(app) : DesiredApp();
+  const AppRecord* record = parts_.observed.record(app);
+  const bool has_begun = record != nullptr && record->request == desired.request;
+  const std::string id = run_of(job).id;
+  if (desired.job == id) {
+    if (kind == DataStep::kRemove || desired.is_removed) co_return done_if(true);
+    if (!has_begun || !has_ended(record->phase)) co_return done_if(false);
+    if (record->phase == AppPhase::kRunning) co_return done_if(true);
+    co_return Failure{fmt::format("version {} does not run: {}", record->failed, record->why)};
+  }
+  if (kind == DataStep::kRedeploy) {
+    const Status<> undone = co_await parts_.runs.undo_migrations(app);
+    if (!undone.ok()) co_return try_again(undone.error());
+  }
+  // A request that has waited for the restore keeps its ID, for the command that waits for it.
+  if (kind != DataStep::kRedeploy || has_begun) {
+    const bool is_new = std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0;
+    const AppTarget target = kind == DataStep::kCreate || record == nullptr ? job.request.first : record->target;
+    desired.request = id;
+    desired.version = target.version;
+    desired.scales = is_new && kind == DataStep::kRedeploy ? job.request.scales : target.scales;
+    desired.is_removed = kind == DataStep::kRemove;
+    desired.looks_up = false;
+    desired.who = "restore";
+    desired.time = rfc3339(parts_.loop.clock().wall());
+  }
+  desired.migrates = kind == DataStep::kRedeploy;
+  desired.job = id;
+  const Status<> written = co_await parts_.desired.write(app, desired);
+  if (!written.ok()) co_return try_again(written.error());
+  co_return done_if(false);
+}
+
+Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying) {
+  const DataStep& step = job.step();
+  const std::string& app = job.request.app;
+  const int64_t waited = view().now - job.since;
+  const std::string bucket = parts_.stacks.settings().backups.value_or(BackupSettings()).bucket;
+  if (step.is_run()) co_return follow_run(job);
+  switch (step.kind) {
+    case DataStep::kPrepare:
+      if (job.request.kind == DataJobKind::kBackup && !view().is_settled(app))
+        co_return wait_for(false, waited, "a deploy of the application has not ended");
+      co_return in_background(job, [&] { return prepare(app, bucket); });
+    case DataStep::kRecord:
+      co_return in_background(job, [&] { return record(job.backup, bucket); });
+    case DataStep::kExpire:
+      co_return in_background(job, [&] { return expire(app, book_.value().apps.at(app).doomed, bucket); });
+    case DataStep::kHold:
+      co_return hold(job, is_deploying);
+    case DataStep::kStop:
+      co_return wait_for(are_tasks_stopped(view(), job), waited, "the application's tasks have not stopped");
+    case DataStep::kSwitch:
+    case DataStep::kRelease:
+      co_return co_await change_ledger(job);
+    case DataStep::kCreate:
+    case DataStep::kRedeploy:
+    case DataStep::kRemove:
+      co_return co_await change_request(job);
+    case DataStep::kStart: {
+      const Result<bool> started = have_started(view(), job, parts_.observed.services(app));
+      co_return started.ok() ? done_if(*started) : Failure{started.error()};
+    }
+    default:
+      co_return Failure{std::string("the agent of the swarm's leader is too old for its next step")};
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,97 @@
+#include "node/apps/data/writer_pause.h"
+
+#include <algorithm>
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "base/try.h"
+#include "node/apps/tasks/logs.h"
+#include "node/apps/tasks/volumes.h"
+#include "node/runtime/background_task.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kBackupPollInterval = std::chrono::seconds(2);
+constexpr Duration kPausePollInterval = std::chrono::milliseconds(200);  // while a backup runs
+constexpr Duration kPauseMargin = std::chrono::seconds(35);              // the script waits 30 seconds for its signal
+constexpr size_t kLastLineBytes = 4096;
+
+std::set<std::string> mounted_volumes(const nlohmann::json& container) {
+  std::set<std::string> names;
+  for (const nlohmann::json& mount : list_at(container, "Mounts")) {
+    if (text_at(mount, "Type") == "volume" && flag_at(mount, "RW")) names.insert(text_at(mount, "Name"));
+  }
+  return names;
+}
+
+bool is_backup(const nlohmann::json& container) {
+  return object_at(container, "Labels").contains(kPauseLabel);
+}
+
+}  // namespace
+
+Task<void> WriterPause::run() {
+  while (true) {
+    const Result<bool> has_backup = co_await catch_exceptions(reconcile());
+    warnings_.check("pausing containers for a backup", has_backup);
+    Duration pause = has_backup.ok() && *has_backup ? kPausePollInterval : kBackupPollInterval;
+    co_await loop_.sleep(pause);
+  }
+}
+
+Task<Status<>> WriterPause::post(std::string container, std::string action) {
+  const std::string path = "/containers/" + container + "/" + action;
+  const DockerEngine::Response done = co_await docker_.post(path, nlohmann::json());
+  if (!done.ok()) co_return Failure{done.error().message};
+  co_return Status<>();
+}
+
+Task<Result<bool>> WriterPause::asks_for_pause(nlohmann::json backup) {
+  const std::string path = "/containers/" + text_at(backup, "Id") + "/logs?stdout=1&timestamps=1&details=1&tail=1";
+  const Result<std::string, DockerError> output = co_await docker_.read(path, kLastLineBytes);
+  if (!output.ok()) co_return Failure{output.error().message};
+  const std::vector<LogLine> lines = log_lines(*output, "", {}).lines;
+  if (lines.empty() || lines.back().text != "pause") co_return false;
+  const Duration limit = std::chrono::seconds(number_at(object_at(backup, "Labels"), kPauseLabel)) + kPauseMargin;
+  co_return loop_.clock().wall() - aws::parse_timestamp(lines.back().time).value_or(Duration{0}) < limit;
+}
+
+Task<Result<bool>> WriterPause::reconcile() {
+  std::string path = docker_path("/containers/json", {{"label", {kPauseLabel}}});
+  const DockerEngine::Response backups = co_await docker_.get(path);
+  if (!backups.ok()) co_return Failure{backups.error().message};
+  std::set<std::string> asking, volumes;
+  for (const nlohmann::json& backup : *backups) {
+    if (!is_backup(backup)) continue;
+    const Result<bool> asks = co_await asks_for_pause(backup);
+    warnings_.check("reading a backup's output", asks);
+    if (!asks.ok() || !*asks) continue;
+    asking.insert(text_at(backup, "Id"));
+    volumes.merge(mounted_volumes(backup));
+  }
+  std::erase_if(confirmed_, [&](const std::string& id) { return !asking.contains(id); });
+  if (asking.empty() && !may_have_paused_) co_return !backups->empty();
+
+  may_have_paused_ = true;
+  path = docker_path("/containers/json", {{"label", {"com.docker.swarm.task.id"}}});
+  const DockerEngine::Response tasks = co_await docker_.get(path);
+  if (!tasks.ok()) co_return Failure{tasks.error().message};
+  for (const nlohmann::json& task : *tasks) {
+    const bool must_pause = !is_backup(task) && overlap(mounted_volumes(task), volumes);
+    const bool is_paused = text_at(task, "State") == "paused";
+    if (must_pause == is_paused || mounted_volumes(task).empty()) continue;
+    const std::string action = must_pause ? "pause" : "unpause";
+    CO_TRY(co_await post(text_at(task, "Id"), action));
+  }
+  may_have_paused_ = !asking.empty();
+  for (const std::string& id : asking) {
+    const std::string action = "kill?signal=USR1";
+    if (!confirmed_.contains(id)) CO_TRY(co_await post(id, action));
+    confirmed_.insert(id);
+  }
+  co_return !backups->empty();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,40 @@
+// Pauses the containers that have a volume, while a backup on this node saves its last changes. Runs on workers and
+// admiral nodes.
+//
+// The backup's container asks by printing a line, and gets a signal when all are paused. They go on when it prints
+// another line, ends, or has had its time. So neither a killed backup nor a restarted agent leaves them paused.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "base/loop.h"
+#include "node/runtime/warn_once.h"
+#include "node/swarm/docker_engine.h"
+
+namespace terrace::node {
+
+// The label of a backup's container, with the longest pause in seconds.
+inline constexpr const char* kPauseLabel = "terrace.pause";
+
+class WriterPause {
+ public:
+  WriterPause(Loop& loop, DockerEngine& docker, Log& log) : loop_(loop), docker_(docker), warnings_(log) {}
+
+  // Runs passes for ever.
+  Task<void> run();
+
+ private:
+  // Returns whether a backup runs on this node.
+  Task<Result<bool>> reconcile();
+  Task<Result<bool>> asks_for_pause(nlohmann::json backup);
+  Task<Status<>> post(std::string container, std::string action);
+
+  Loop& loop_;
+  DockerEngine& docker_;
+  WarnOnce warnings_;
+  std::set<std::string> confirmed_;  // the backups that have got their signal
+  bool may_have_paused_ = true;      // also an earlier agent
+};
+
+}  // namespace terrace::node

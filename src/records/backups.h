@@ -1,0 +1,68 @@
+// The objects in the backup bucket, next to restic's repositories. docs/backups.md has their keys.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "records/apps.h"
+#include "records/record.h"
+
+namespace terrace::inline records {
+
+enum class BackupKind : uint8_t { kScheduled, kManual, kBeforeRestore };
+std::string to_string(BackupKind kind);  // "scheduled"
+
+// One snapshot of restic: the volumes on one node, or the dump of the database.
+struct BackupPart {
+  std::string snapshot;
+  uint64_t bytes = 0;
+  std::string instance = {};
+  std::set<std::string> volumes = {};
+  uint64_t pause = 0;  // of the writers, in seconds
+  bool operator==(const BackupPart&) const = default;
+};
+
+// A backup exists once this is stored.
+struct AppBackup {
+  std::string id;
+  std::string app;
+  std::string cluster;
+  BackupKind kind = BackupKind::kManual;
+  int64_t time = 0;  // of its start, in seconds since 1970
+  std::string key;   // the ID of the cluster's key, which also names the repository
+  std::string version;
+  std::string images;              // the application's repository in ECR; may be empty
+  std::string application_sha256;  // of the encrypted BackedUpApp
+  bool is_sealed = false;          // the root CA's key opens the password
+  std::vector<BackupPart> parts;
+  std::optional<BackupPart> database;
+  bool operator==(const AppBackup&) const = default;
+
+  std::set<std::string> volumes() const;
+  uint64_t bytes() const;
+  uint64_t pause() const;
+};
+
+// What it takes to deploy the application again.
+struct BackedUpApp {
+  AppVersion version;
+  Scales scales;
+  std::map<std::string, std::string> secrets;  // values by key
+};
+
+void describe(Fields& fields, BackupPart& part);
+void describe(Fields& fields, AppBackup& backup);
+void describe(Fields& fields, BackedUpApp& app);
+
+extern const Record<AppBackup> kAppBackup;
+extern const Record<std::string> kBackedUpApp;  // encrypted
+extern const Record<std::string> kSealedPassword;
+
+// Returns the folder of a repository, without a slash at its end.
+std::string restic_folder(const std::string& app, const std::string& key);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,132 @@
+// Jobs on the applications' data: the requests of `terrace apps` and `terrace roll`, and the swarm leader's book. Times
+// are seconds since 1970.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "records/backups.h"
+#include "records/data_report.h"
+
+namespace terrace::inline records {
+
+struct DataRequest {
+  DataJobKind kind = DataJobKind::kOther;
+  std::string app;
+  int64_t time = 0;
+  std::string instance = {};             // a move: whose volumes
+  std::set<std::string> avoided = {};    // a move: its last choice of targets
+  std::set<std::string> forbidden = {};  // a move: never its targets
+  std::string volume = {};               // a deletion
+  std::optional<AppBackup> source = {};  // a restore
+  bool skips_backup = false;             // a restore
+  // A restore of an application that is not deployed: its version without tasks, and the scales that it gets at the
+  // end.
+  AppTarget first = {};
+  Scales scales = {};
+  bool operator==(const DataRequest&) const = default;
+};
+
+struct DataStep {
+  enum Kind : uint8_t {
+    // The swarm leader takes these itself.
+    kPrepare,   // finds the key, and seals the password
+    kCreate,    // deploys a new application without tasks
+    kHold,      // keeps deploys and runs from beginning, and waits for the present ones
+    kStop,      // waits until DataJob::stopped have no tasks
+    kRecord,    // stores the backup's own objects
+    kSwitch,    // tells the ledger that the volumes are on `instance`
+    kRelease,   // takes the volume out of the ledger
+    kStart,     // waits for the services after a move
+    kRedeploy,  // deploys with migrations
+    kRemove,    // undoes kCreate
+    kExpire,    // deletes the objects of doomed backups
+    // Each of these is a run on `instance`.
+    kPull,
+    kClaim,    // fails if the volumes have files that nobody knows to be obsolete
+    kConnect,  // fails if the database refuses the application's login
+    kDump,
+    kSaveDump,
+    kSave,
+    kCopyOut,
+    kCopyIn,
+    kFetch,  // into a folder inside each volume
+    kFetchDump,
+    kLoad,
+    kSwap,     // replaces the files of each volume by those in that folder
+    kDiscard,  // deletes that folder, and the dump
+    kErase,
+    kCheck,
+    kForget,
+    kOther,  // written by a later version
+  };
+  Kind kind = kOther;
+  std::string instance = {};
+  std::set<std::string> volumes = {};
+  std::string snapshot = {};  // that it fetches
+  std::string service = {};   // whose image it pulls
+  bool operator==(const DataStep&) const = default;
+
+  bool is_run() const { return kind >= kPull && kind < kOther; }
+};
+std::string to_string(DataStep::Kind kind);  // "copy-out"
+
+struct DataJob {
+  std::string id;
+  DataRequest request;
+  bool is_automatic = false;
+  DataJobState state = DataJobState::kActive;
+  std::vector<DataStep> steps = {};
+  uint64_t next = 0;          // the index of the present step
+  uint64_t attempt = 0;       // of that step
+  int64_t since = 0;          // the start of that attempt, or the job's end
+  std::string obstacle = {};  // why the last attempt must be repeated
+  std::string error = {};
+  bool holds = false;                  // no deploy or run of the application begins
+  std::set<std::string> stopped = {};  // these services get no replicas
+  std::set<std::string> awaited = {};  // those of them that ran before
+  bool has_replaced = false;           // a restore has changed the application's data
+  AppBackup backup = {};               // that it takes
+  bool is_recorded = false;            // that backup exists
+  std::string from = {};               // a move: the instance that the services last ran on
+  std::string snapshot = {};           // a move: its latest copy
+  uint64_t copied_since = 0;           // a move: when its first copy began, by that node's clock
+  bool operator==(const DataJob&) const = default;
+
+  bool is_active() const { return state == DataJobState::kActive; }
+  const DataStep& step() const { return steps.at(next); }
+};
+
+// The last job of a kind.
+struct DataOutcome {
+  int64_t time = 0;
+  int64_t failures = 0;  // in a row
+  std::string error = {};
+  bool operator==(const DataOutcome&) const = default;
+};
+
+struct BackupState {
+  std::string schedule;          // a cron line, or "off"
+  int64_t covered = 0;           // the start of the last backup, or of the schedule; nothing before it is due
+  std::string key;               // of the last backup. Retention and checks leave the backups of other keys alone
+  std::set<std::string> doomed;  // the tags of snapshots that belong to no backup
+  uint64_t checks = 0;           // that have passed; each reads another part
+  DataOutcome backup, check, prune;
+  bool operator==(const BackupState&) const = default;
+};
+
+struct DataBook {
+  std::vector<DataJob> jobs;  // the oldest first
+  std::map<std::string, BackupState> apps;
+  NodeVolumes obsolete;  // as in DataReport
+  bool operator==(const DataBook&) const = default;
+};
+
+void describe(Fields& fields, DataRequest& request);
+void describe(Fields& fields, DataBook& book);
+
+}  // namespace terrace::inline records

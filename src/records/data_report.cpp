@@ -1,0 +1,68 @@
+#include "records/data_report.h"
+
+#include <array>
+
+#include "records/fields.h"
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr std::array kDataJobKinds = {"backup", "restore", "move", "delete", "check", "prune", "other"};
+constexpr std::array kDataJobStates = {"active", "succeeded", "failed"};
+
+}  // namespace
+
+std::string to_string(DataJobKind kind) {
+  return kDataJobKinds.at(static_cast<size_t>(kind));
+}
+
+void describe_kind(Fields& fields, DataJobKind& kind) {
+  fields.required("kind", AsWord<DataJobKind>{kind, kDataJobKinds, DataJobKind::kOther});
+}
+
+void describe_state(Fields& fields, DataJobState& state) {
+  fields.required("state", AsWord<DataJobState>{state, kDataJobStates, DataJobState::kFailed});
+}
+
+void describe(Fields& fields, VolumeReport& volume) {
+  fields.required("name", volume.name);
+  fields.always("app", volume.app);
+  fields.required("instance", volume.instance);
+  fields.always("lost", volume.is_lost);
+  fields.always("supported", volume.is_supported);
+  fields.always("movable", volume.is_movable);
+  fields.always("used", volume.is_used);
+  fields.optional("bytes", volume.bytes);
+  if (fields.is_reading() || volume.backed_up != 0) fields.always("backed_up", AsTime{volume.backed_up});
+}
+
+void describe(Fields& fields, DataJobReport& job) {
+  fields.required("id", job.id);
+  describe_kind(fields, job.kind);
+  fields.always("app", job.app);
+  describe_state(fields, job.state);
+  fields.optional("doing", job.doing);
+  fields.optional("error", job.error);
+  fields.optional("backup", job.backup);
+  fields.optional("source", job.source);
+  fields.optional("instances", job.instances);
+  fields.optional("replaced", job.has_replaced);
+}
+
+void describe(Fields& fields, DataProblem& problem) {
+  fields.always("app", problem.app);
+  fields.required("code", problem.code);
+  fields.always("cause", problem.cause);
+}
+
+void describe(Fields& fields, DataReport& report) {
+  fields.always("backups", report.has_backups);
+  fields.required("volumes", report.volumes);
+  fields.optional("obsolete", report.obsolete);
+  fields.always("jobs", report.jobs);
+  fields.always("problems", report.problems);
+  fields.optional("unsealed", report.unsealed);
+}
+
+}  // namespace terrace::inline records

@@ -1,0 +1,73 @@
+// The part of the swarm leader's report that is about the applications' data.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "records/repairs.h"
+
+namespace terrace::inline records {
+
+enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kOther };
+enum class DataJobState : uint8_t { kActive, kSucceeded, kFailed };
+
+std::string to_string(DataJobKind kind);  // "backup"
+
+// One copy of a local volume, or a writable bind mount.
+struct VolumeReport {
+  std::string name;
+  std::string app;
+  std::string instance;
+  bool is_lost = false;       // with its instance
+  bool is_supported = false;  // by backups and restores
+  bool is_movable = false;    // now
+  bool is_used = false;       // by a service that is to run
+  std::optional<uint64_t> bytes = {};
+  int64_t backed_up = 0;  // seconds since 1970; 0 if no backup has it
+};
+
+struct DataJobReport {
+  std::string id;
+  DataJobKind kind = DataJobKind::kOther;
+  std::string app;
+  DataJobState state = DataJobState::kActive;
+  std::string doing;                // "Saving shop_data on i-1"
+  std::string error;                // sentences
+  std::string backup;               // that it has taken
+  std::string source;               // the backup that it restores
+  std::set<std::string> instances;  // that its remaining steps need
+  bool has_replaced = false;        // a restore has changed the application's data
+};
+
+struct DataProblem {
+  std::string app;  // empty for the cluster
+  std::string code;
+  std::string cause;  // sentences
+};
+
+// The codes of DataProblem. A reader must accept codes that it does not know.
+namespace data_code {
+inline constexpr const char* kFailed = "backup_failed";
+inline constexpr const char* kOverdue = "backup_overdue";
+inline constexpr const char* kDamaged = "backup_damaged";
+}  // namespace data_code
+
+struct DataReport {
+  bool has_backups = false;  // the cluster's settings turn them on
+  std::vector<VolumeReport> volumes;
+  NodeVolumes obsolete;             // copies that were moved away or emptied
+  std::vector<DataJobReport> jobs;  // the oldest first
+  std::vector<DataProblem> problems;
+  std::set<std::string> unsealed;  // the applications whose backups only the cluster's own key opens
+};
+
+void describe_kind(Fields& fields, DataJobKind& kind);
+void describe_state(Fields& fields, DataJobState& state);
+void describe(Fields& fields, VolumeReport& volume);
+void describe(Fields& fields, DataJobReport& job);
+void describe(Fields& fields, DataReport& report);
+
+}  // namespace terrace::inline records

@@ -1,0 +1,140 @@
+"""The backup bucket and restores of an RDS server, on the emulator. tests/lab/backup_labs.py has the nodes' part."""
+
+import datetime
+import json
+import re
+import time
+import unittest
+from typing import Any
+
+import cluster
+import world
+
+BUCKET = f"{world.ACCOUNT}-harbor-backups"
+SAMPLES = world.ROOT / "tests/fixtures/records"
+SAMPLE = json.loads((SAMPLES / "etcd-apps-jobs-ID.json").read_text())["source"]
+DENIED = 403, b"<ErrorResponse><Error><Code>AccessDenied</Code><Message>no</Message></Error></ErrorResponse>"
+
+
+class Case(unittest.TestCase):
+    def begin(self, *stacks: str, **values: str) -> None:
+        self.moto = world.Moto()
+        self.addCleanup(self.moto.close)
+        self.proxy = world.Proxy(self.moto.endpoint)
+        self.addCleanup(self.proxy.close)
+        self.cluster = cluster.Cluster(self.proxy.endpoint, stacks=(*cluster.FIVE, *stacks))
+        self.addCleanup(self.cluster.close)
+        for name, value in values.items():
+            self.cluster.set(name, value)
+        self.terrace, self.client = self.cluster.terrace, world.session(self.moto.endpoint)
+
+
+class Bucket(Case):
+    def buckets(self) -> list[str]:
+        return [each["Name"] for each in self.client("s3").list_buckets()["Buckets"]]
+
+    def test_it_comes_with_the_workers_and_outlives_the_cluster(self) -> None:
+        self.begin("backups", backups='{ region = "us-east-2" }')
+        self.terrace("up", "-auto-approve", "worker")
+        s3 = self.client("s3")
+        self.assertEqual(s3.get_bucket_location(Bucket=BUCKET)["LocationConstraint"], "us-east-2")
+        s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{SAMPLE['id']}.json", Body=json.dumps(SAMPLE))
+        s3.put_object(Bucket=BUCKET, Key="backups/shop/damaged.json", Body="{")
+        for edit in "null", "{}":
+            self.cluster.set("backups", edit)
+            self.terrace("up", "-auto-approve", "-allow-data-loss", "backups", expect=1)
+        self.cluster.set("backups", '{ region = "us-east-2" }')
+        self.terrace("down", "-auto-approve", "-force", "all")
+        self.assertEqual(self.buckets(), [BUCKET])
+        listed = self.terrace("apps", "backups", "shop")
+        self.assertIn(SAMPLE["id"], listed)
+        self.assertIn("damaged.json is damaged", listed)
+        self.terrace("down", "-auto-approve", "backups", expect=1)
+        self.terrace("down", "-auto-approve", "-force", "backups")
+        self.assertEqual(self.buckets(), [])
+
+    def test_a_restore_that_is_repeated_at_once_is_requested_once(self) -> None:
+        self.begin("backups")
+        self.terrace("up", "-auto-approve", "worker")
+        s3, records = self.client("s3"), f"{world.ACCOUNT}-harbor-cloudinit"
+        secret = {"Name": f"/harbor/backups/passwords/shop/{SAMPLE['key']}", "Value": "imported", "Type": "SecureString"}
+        self.client("ssm").put_parameter(**secret)
+        backup = {key: value for key, value in SAMPLE.items() if key != "database"}
+        s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{SAMPLE['id']}.json", Body=json.dumps(backup))
+        report = json.loads((SAMPLES / "etcd-apps-status.json").read_text())
+        report["time"] = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%SZ}"
+        volume = {"name": "shop_data", "app": "shop", "instance": "i-1"}
+        report["data"] = {"backups": True, "volumes": [volume], "jobs": []}
+
+        def request() -> str:
+            s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+            said = self.terrace("apps", "restore", "-auto-approve", "-detach", "-json", "shop")
+            return re.findall(r'"id": "(\w+)"', said)[0]
+
+        hour, ids = time.time() // 3600, {request(), request()}
+        self.assertTrue(len(ids) == 1 or time.time() // 3600 != hour)
+        job = {"id": min(ids), "kind": "restore", "app": "shop", "source": SAMPLE["id"], "state": "active"}
+        report["data"]["jobs"] = [job]
+        self.assertEqual(request(), job["id"])
+        job["state"] = "succeeded"
+        self.assertNotIn(request(), ids)
+
+    def test_invalid_values(self) -> None:
+        self.begin("backups")
+        for value in 'schedule = "daily"', 'schedule = "61 * * * *"', "keep = 0", "keep = 1.5", 'region = "Ohio"':
+            self.cluster.set("backups", f"{{ {value} }}")
+            self.assertIn(f"backups.{value.split()[0]}", self.terrace("validate", expect=1))
+
+
+class Server(Case):
+    def setUp(self) -> None:
+        self.begin("route53", "rds", rds_engines='["postgres"]')
+        self.terrace("up", "-auto-approve", "rds")
+        self.rds = self.client("rds")
+        (self.first,) = self.servers().values()
+
+    def servers(self) -> dict[str, str]:
+        found = self.rds.describe_db_instances()["DBInstances"]
+        return {each["DBInstanceIdentifier"]: each["DbiResourceId"] for each in found}
+
+    def assert_restored(self) -> None:
+        servers = self.servers()
+        self.assertNotEqual(servers.pop("harbor-postgres"), self.first)
+        self.assertEqual(list(servers.values()), [self.first])
+        self.terrace("plan", "-detailed-exitcode", "rds")
+
+    def test_one_that_was_restored_by_hand_is_never_renamed_back(self) -> None:
+        self.rds.restore_db_instance_to_point_in_time(
+            SourceDBInstanceIdentifier="harbor-postgres", TargetDBInstanceIdentifier="new", UseLatestRestorableTime=True
+        )
+        for old, new in ("harbor-postgres", "damaged"), ("new", "harbor-postgres"):
+            self.rds.modify_db_instance(DBInstanceIdentifier=old, NewDBInstanceIdentifier=new, ApplyImmediately=True)
+            self.assertIn("has been renamed", self.terrace("up", "-auto-approve", "rds", expect=1))
+        self.terrace("database", "adopt", "-auto-approve")
+        self.assert_restored()
+
+    def test_a_restore_continues_after_each_change(self) -> None:
+        for moment in "yesterday", "2026-12-24T03:00:00", "1999-01-01T00:00:00Z", "2999-01-01T00:00:00Z":
+            self.terrace("database", "restore", "-auto-approve", f"-time={moment}", expect=1)
+        self.terrace("database", "restore", expect=1)
+        self.assertEqual(len(self.servers()), 1)
+        changes: list[Any] = []
+
+        def after_one_change(_: int, request: Any) -> Any:
+            if changes:
+                return DENIED
+            changes.extend(re.findall("^Restore|^Modify", request.operation))
+            return None
+
+        self.proxy.before = after_one_change
+        for _ in "create", "rename the old", "rename the new":
+            changes.clear()
+            self.terrace("database", "restore", "-auto-approve", expect=1)
+            self.assertEqual(len(changes), 1)
+        self.proxy.before = None
+        self.terrace("database", "restore", "-auto-approve")
+        self.assert_restored()
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,229 @@
+// Plays backups, restores and moves against a model of three nodes, with a seeded failure at any step.
+#include "node/apps/data/data_jobs.h"
+
+#include <algorithm>
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "node/apps/data/backup_schedule.h"
+#include "node/apps/data/data_plans.h"
+#include "node/apps/data/data_report.h"
+
+namespace terrace::node {
+namespace data_jobs_test {
+
+using Json = nlohmann::json;
+using testing::ElementsAre;
+using testing::IsEmpty;
+using enum DataStep::Kind;
+
+constexpr int64_t kHour = 3600;
+constexpr int64_t kDay = 24 * kHour;
+
+// The content of a volume is the number of its last write.
+struct DataWorld {
+  explicit DataWorld(unsigned seed) : dice(seed) {
+    for (const std::string id : {"a", "b", "c"})
+      docker.nodes.push_back({{"ID", id},
+                              {"Spec", {{"Availability", "active"}, {"Labels", {{"instance", "i-" + id}}}}},
+                              {"Status", {{"State", "ready"}}}});
+    const Json task{{"ContainerSpec", {{"Mounts", {{{"Type", "volume"}, {"Source", "shop_data"}}}}}}};
+    const Json labels{{"com.docker.stack.namespace", "shop"}};
+    const Json mode{{"Replicated", {{"Replicas", 1}}}};
+    docker.services = {
+        {{"ID", "db"}, {"Spec", {{"Name", "shop_db"}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}}};
+    ledger = {{"shop", "db", {"shop_data"}, 1, {"i-a"}, {}, "", ""}};
+    records["shop"].phase = AppPhase::kRunning;
+    stacks.backups = {"bucket", "us-west-2", "@daily", 3, 60, ""};
+    stacks.applications["shop"].database = true;
+  }
+
+  DataView view() const { return {now, docker, ledger, records, stacks, &backups}; }
+  const std::string& home() const { return *ledger.at(0).instances.begin(); }
+
+  // Does what the step's run or the leader would.
+  StepResult take(const DataJob& job) {
+    const DataStep& step = job.step();
+    const std::string snapshot = std::to_string(snapshots.size());
+    if (step.kind == kSave || step.kind == kCopyOut) snapshots[snapshot] = volume[step.instance];
+    if (step.kind == kSaveDump) snapshots[snapshot] = database;
+    if (step.kind == kCopyIn) volume[step.instance] = snapshots.at(job.snapshot);
+    if (step.kind == kSwap) volume[step.instance] = snapshots.at(step.snapshot);
+    if (step.kind == kLoad) database = snapshots.at(job.request.source.value().database.value().snapshot);
+    if (step.kind == kSwitch) ledger = ledger_after_switch(view(), "shop", step, job.from);
+    if (step.kind == kRecord) backups["shop"].push_back(job.backup);
+    if (step.kind == kExpire)
+      std::erase_if(backups["shop"], [&](const AppBackup& each) { return book.apps["shop"].doomed.contains(each.id); });
+    return {.snapshot = snapshot, .since = 1, .key = "key"};
+  }
+
+  // Takes the steps of the newest job. One in `odds` fails, or is lost after it may have done its work.
+  DataJob finish(unsigned odds) {
+    for (int steps = 0; book.jobs.back().is_active() && steps < 200; ++steps) {
+      book = from_text<DataBook>(to_text(book)).value();  // as for a new leader
+      DataJob& job = book.jobs.back();
+      const DataStep step = job.step();
+      ++now;
+      if (job.stopped.empty() && !job.has_replaced) database = volume[home()] = ++written;
+      const bool is_hit = odds != 0 && dice() % odds == 0 && step.kind != kSwitch;
+      const bool is_lost = is_hit && step.is_run() && dice() % 2 == 0;
+      const StepResult result = !is_hit || (is_lost && dice() % 2 == 0) ? take(job) : StepResult();
+      if (is_hit) {
+        fail_step(view(), book, job, "it broke", is_lost);
+      } else {
+        finish_step(view(), book, job, result);
+      }
+      if (job.request.kind == DataJobKind::kMove && step.kind != kStart) {
+        EXPECT_EQ(volume[home()], written) << "after " << to_string(step.kind);
+      }
+    }
+    const DataJob& job = book.jobs.back();
+    EXPECT_FALSE(job.is_active() || job.holds || !job.stopped.empty());
+    return job;
+  }
+
+  DataJob run(DataRequest request, unsigned odds) {
+    request.time = now;
+    begin_jobs(view(), {{std::to_string(now), request}}, book);
+    return finish(odds);
+  }
+
+  // Returns the kinds of the jobs that became due.
+  std::vector<DataJobKind> pass(int64_t seconds, unsigned odds = 0) {
+    std::vector<DataJobKind> kinds;
+    for (const int64_t end = now + seconds; now < end; now += kHour / 4) {
+      begin_jobs(view(), {}, book);
+      if (!book.jobs.empty() && book.jobs.back().is_active()) kinds.push_back(finish(odds).request.kind);
+    }
+    return kinds;
+  }
+
+  std::vector<std::string> problems() {
+    std::vector<std::string> codes;
+    for (const DataProblem& each : backup_problems(view(), "shop", book.apps["shop"])) codes.push_back(each.code);
+    return codes;
+  }
+
+  std::mt19937 dice;
+  int64_t now = (20'000 * kDay) + kHour;
+  DockerView docker;
+  VolumeLedger ledger;
+  AppRecords records;
+  StackSettings stacks;
+  AppBackups backups;
+  DataBook book;
+  int written = 0;
+  int database = 0;
+  std::map<std::string, int> volume;  // by instance
+  std::map<std::string, int> snapshots;
+};
+
+TEST(DataJobs, NoMoveLosesAWrite) {
+  std::set<DataJobState> ends;
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    SCOPED_TRACE(seed);
+    DataWorld world(seed);
+    const DataJob job =
+        world.run({.kind = DataJobKind::kMove, .app = "shop", .instance = "i-a", .avoided = {"i-b"}}, 8);
+    ends.insert(job.state);
+    EXPECT_EQ(world.volume[world.home()], world.written);
+    EXPECT_NE(world.home(), job.state == DataJobState::kSucceeded ? "i-a" : "i-b");
+    world.pass(1);
+    EXPECT_THAT(world.book.obsolete[world.home()], IsEmpty());
+  }
+  EXPECT_EQ(ends.size(), 2);
+}
+
+TEST(DataJobs, ARestoreReplacesOnlyWhatItHasSaved) {
+  std::set<std::pair<DataJobState, bool>> ends;
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    SCOPED_TRACE(seed);
+    DataWorld world(seed);
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    const DataJob job = world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 12);
+    ends.emplace(job.state, job.has_replaced);
+    const auto content = [&](const AppBackup& backup) {
+      return std::pair(world.snapshots.at(backup.parts.at(0).snapshot),
+                       world.snapshots.at(backup.database.value().snapshot));
+    };
+    const std::pair present(world.volume[world.home()], world.database), last(world.written, world.written);
+    EXPECT_EQ(job.has_replaced ? content(world.backups["shop"].at(1)) : present, last);
+    EXPECT_TRUE(job.state == DataJobState::kFailed || present == content(source));
+  }
+  EXPECT_EQ(ends.size(), 3);
+}
+
+TEST(DataJobs, AStoppedServiceHasAWarningUntilItRunsAgain) {
+  DataWorld world(1);
+  world.book.jobs = {
+      {.id = "1", .request = {DataJobKind::kRestore, "shop"}, .steps = {{kRedeploy}}, .awaited = {"db"}}};
+  for (const int running : {0, 1}) {
+    AppsReport report;
+    AppReport& app = report.applications.emplace_back();
+    app.name = "shop";
+    ServiceView& service = app.services.emplace_back();
+    service.name = "db";
+    service.running = running;
+    add_data_report(report, world.view(), world.book, {});
+    EXPECT_EQ(service.warnings.contains(warning_code::kStopped), running == 0);
+  }
+}
+
+TEST(DataJobs, AMonthHasDailyBackupsAndWeeklyChecksAndKeepsTheNewest) {
+  DataWorld world(1);
+  const std::string manual = world.run({DataJobKind::kBackup, "shop"}, 0).backup.id;
+  const std::vector<DataJobKind> kinds = world.pass(30 * kDay);
+  EXPECT_EQ(std::ranges::count(kinds, DataJobKind::kBackup), 30);
+  EXPECT_EQ(std::ranges::count(kinds, DataJobKind::kCheck), 4);
+  ASSERT_EQ(world.backups["shop"].size(), 4);
+  EXPECT_EQ(world.backups["shop"].front().id, manual);
+  EXPECT_GT(world.backups["shop"].back().time, world.now - kDay);
+  EXPECT_THAT(world.problems(), IsEmpty());
+}
+
+TEST(DataJobs, NothingExpiresWhileBackupsOrChecksFail) {
+  DataWorld world(1);
+  world.pass(5 * kDay);
+  const AppBackups before = world.backups;
+  world.pass(30 * kDay, 1);
+  EXPECT_EQ(world.backups, before);
+  EXPECT_THAT(world.problems(), ElementsAre(data_code::kFailed, data_code::kDamaged));
+  world.run({DataJobKind::kBackup, "shop"}, 0);
+  world.stacks.backups.value().keep = 1;
+  EXPECT_THAT(expired_backups(world.view(), "shop", world.book.apps["shop"]), IsEmpty());
+  world.pass(kDay);
+  EXPECT_THAT(world.problems(), IsEmpty());
+}
+
+TEST(DataJobs, AMissedBackupIsOverdueUnlessTheLabelTurnsItOff) {
+  for (const auto& [label, expected] : std::map<std::string, std::vector<std::string>>{
+           {"@hourly", {data_code::kOverdue}}, {"@weekly", {}}, {"off", {}}, {"daily", {data_code::kFailed}}}) {
+    DataWorld world(1);
+    world.docker.services[0]["Spec"]["Labels"]["terrace.backup"] = label;
+    world.pass(1);
+    world.now += 5 * kHour;
+    EXPECT_EQ(world.problems(), expected) << label;
+  }
+}
+
+TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.docker.nodes.erase(0);
+  VolumeHome& home = world.ledger.at(0);
+  std::swap(home.instances, home.gone);
+  home.awaits_restore = true;
+  EXPECT_THAT(world.view().lost_volumes("shop"), ElementsAre("shop_data"));
+  const DataSteps steps =
+      plan_restore(world.view(), {.kind = DataJobKind::kRestore, .app = "shop", .source = source}).value();
+  EXPECT_EQ(std::ranges::count(steps, kSave, &DataStep::kind), 0);
+  const VolumeLedger after =
+      ledger_after_switch(world.view(), "shop", *std::ranges::find(steps, kSwitch, &DataStep::kind), "");
+  EXPECT_THAT(after.at(0).instances, ElementsAre("i-b"));
+  EXPECT_FALSE(after.at(0).awaits_restore);
+}
+
+}  // namespace data_jobs_test
+}  // namespace terrace::node
