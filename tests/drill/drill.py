@@ -13,7 +13,7 @@ import judges
 import missing
 from faults import Faults
 from operations import Operations
-from plan import Step, plan_of
+from plan import DATA_OPERATIONS, Step, plan_of
 from polling import until
 from scene import Scene, Violation
 
@@ -26,6 +26,8 @@ class Drill:
         self.scene, self.operations, self.faults = scene, Operations(scene), Faults(scene)
 
     def suffer(self, step: Step) -> None:
+        if step.operation in DATA_OPERATIONS:
+            time.sleep(step.choice // 11 % 30)  # the moment of the fault
         fault = judges.Outage([], time.time())
         self.scene.history.faults.append(fault)
         with getattr(self.faults, str(step.fault))(step):
@@ -62,15 +64,16 @@ class Drill:
         stored = {name: until(f"{name} answers", lambda n=name: self.scene.stored(n)) for name in ("rds", "store")}
         requests = self.scene.requests()
         wanted = judges.not_removed(requests, history.outages)
+        kept = [each for each in requests if not any(span.covers(each) for span in history.undone)]
         violations = [
-            *(each for name in stored for each in judges.lost_writes(requests, name, stored[name], now)),
+            *(each for name in stored for each in judges.lost_writes(kept, name, stored[name], now)),
             *(each for log in self.scene.writers().values() for each in judges.second_writers(log)),
             *judges.failed_requests(requests, history.outages),
             *judges.wrong_verdicts(wanted, history.verdicts, history.faults, history.aws_lost),
             *judges.wrong_versions(requests, history.settled),
         ]
-        if len(self.scene.writers()) != 1:
-            violations.append(f"the volume is on {sorted(self.scene.writers())}")
+        if len(copies := self.scene.written_since(now)) > 1:
+            violations.append(f"the volume is written on {copies}")
         if violations:
             raise Violation("\n".join([*violations[:30], f"{len(violations)} violations"]))
 
@@ -93,9 +96,10 @@ def main() -> int:
     parser = argparse.ArgumentParser("./terrace-dev drill", description=__doc__)
     parser.add_argument("steps", metavar="STEPS", type=int, nargs="?", default=20)
     parser.add_argument("-seed", metavar="N", type=int, default=random.randrange(1_000_000))
+    parser.add_argument("-data", action="store_true", help="take only backups, restores and moves, most with a fault")
     options = parser.parse_args()
     missing.require_root()
-    plan = plan_of(options.seed, options.steps)
+    plan = plan_of(options.seed, options.steps, options.data)
     print(f"Seed {options.seed}. Members: {plan.members}. Workers: {plan.workers}.", flush=True)
     with contextlib.ExitStack() as cleanups:
         scene = Scene(plan, cleanups)
@@ -103,7 +107,7 @@ def main() -> int:
             Drill(scene).run()
         except (AssertionError, subprocess.TimeoutExpired) as error:
             print(scene.lab.logs(), *scene.history.commands[-4:], f"The drill failed: {error}", sep="\n\n")
-            print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} -seed {options.seed}")
+            print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} -seed {options.seed}{' -data' * options.data}")
             return 1
         print(f"The drill passed: {options.steps} steps, {len(scene.requests())} requests.")
     return 0

@@ -2,8 +2,12 @@
 
 import concurrent.futures
 import itertools
+import json
 import shutil
+import time
+from typing import Any
 
+from judges import Outage
 from plan import BROKEN, Step
 from polling import until
 from scene import Scene, Violation
@@ -17,6 +21,7 @@ class Operations:
         self.numbers = itertools.count(2)
         self.good = {"notes": ["1"], "shop": ["1"]}  # the versions that have run, in the order of their deploys
         self.running = {"notes": "1", "shop": "1"}
+        self.backup: tuple[str, float] | None = None  # the last one, and when it began
 
     def check(self, step: Step, code: int, expected: int) -> None:
         """During a fault, a good command may fail or stop waiting."""
@@ -91,9 +96,63 @@ class Operations:
                 self.scene.unsettle("shop")
 
     def roll(self, step: Step) -> None:
-        """A roll of the workers must refuse to delete the volume."""
-        role, expected = (("etcd", 0), ("worker", 1))[step.choice % 2]
-        self.check(step, self.scene.terrace("roll", "-auto-approve", "-all", role)[0], expected)
+        role = ("etcd", "worker")[step.choice % 2]
+        with self.scene.outage(["store"] if role == "worker" else [], 90 if step.fault else 0):
+            self.check(step, self.scene.terrace("roll", "-auto-approve", "-all", role)[0], 0)
+
+    def move(self, step: Step) -> None:
+        instance = self.scene.lab.nodes("worker")[self.scene.home()]["id"]
+        with self.scene.outage(["store"], 90 if step.fault else 0):
+            self.check(step, self.scene.terrace("autorepair", "replace", "-auto-approve", instance)[0], 0)
+            self.until_no_job_runs()
+
+    def until_no_job_runs(self) -> list[dict[str, Any]]:
+        """A job goes on after its command has lost AWS. Returns the jobs."""
+        jobs: list[dict[str, Any]] = []
+
+        def have_ended() -> bool:
+            code, said = self.scene.terrace("apps", "volumes", "-json")
+            jobs[:] = json.loads(said)["jobs"] if code == 0 else []
+            return code == 0 and all(each["state"] != "active" for each in jobs)
+
+        until("no job runs", have_ended, 900)
+        return jobs
+
+    def data_job(self, step: Step, *words: str, killed_after: float = 0) -> dict[str, Any]:
+        """Returns the job's end, or nothing if the command has requested none."""
+        before = {each["id"] for each in self.until_no_job_runs()}
+        if killed_after:
+            self.scene.terrace("apps", *words, before=f"timeout -s KILL {killed_after}")
+        code = self.scene.terrace("apps", *words)[0]
+        self.check(step, code, 0)
+        jobs = [each for each in self.until_no_job_runs() if each["id"] not in before]
+        job = jobs[-1] | {"replaced": any(each.get("replaced") for each in jobs)} if jobs else {}
+        if code == 0 and job.get("state") != "succeeded":
+            raise Violation(f"the exit code is 0, and the job is {job}")
+        return job
+
+    def back_up(self, step: Step) -> None:
+        began = time.time()
+        with self.scene.outage(["store"], 0):
+            job = self.data_job(step, "backup", "notes")
+        if "backup" in job:
+            self.backup = job["backup"], began
+
+    def restore(self, step: Step) -> None:
+        """An incomplete restore is repeated, as its message says."""
+        if self.backup is None:
+            self.back_up(step)
+        if self.backup is None:
+            return
+        backup, began = self.backup
+        words = "restore", "-auto-approve", "notes", backup
+        with self.scene.outage(["notes", "slow", "rds", "store", "live"], 90 if step.fault else 20):
+            jobs = [self.data_job(step, *words, killed_after=(0, 0, 0.2, 1, 5, 15)[step.choice % 6])]
+            while jobs[-1].get("replaced") and jobs[-1]["state"] == "failed":
+                jobs.append(self.data_job(step, *words))
+        if any(each.get("replaced") for each in jobs):
+            self.scene.history.undone.append(Outage(["rds", "store"], began, time.time()))
+            self.backup = None if step.choice % 2 else self.backup
 
     def reboot(self, step: Step) -> None:
         nodes = self.scene.lab.all_nodes()

@@ -9,6 +9,7 @@ OPERATIONS = (
     *("rollback", "scale", "good_secret", "bad_secret", "rotate", "run", "remove_and_deploy"),
     *("roll", "reboot", "resize", "deploy_from_two_clones", "kill_and_repeat_a_deploy"),
 )
+DATA_OPERATIONS = ("back_up", "restore", "move")
 FAULTS = (
     *("power_cut", "cut_network", "freeze_docker") * 2,
     *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "fill_disk", "terminate"),
@@ -34,13 +35,15 @@ class Plan:
     steps: tuple[Step, ...]
 
 
-def plan_of(seed: int, count: int) -> Plan:
+def plan_of(seed: int, count: int, only_data: bool = False) -> Plan:
     """A longer plan of the same seed begins with the same steps."""
-    dice = random.Random(seed)
+    dice, data_dice = random.Random(seed), random.Random(f"data {seed}")
     members, workers = dice.choice((1, 3)), dice.choice((2, 3))
     steps = []
     for _ in range(count):
         operation, fault = dice.choice(OPERATIONS), dice.choice(FAULTS)
         parts = dice.choices([(operation, None), (None, fault), (operation, fault)], (5, 3, 2))[0]
+        if only_data or data_dice.random() < 0.15:
+            parts = data_dice.choice(DATA_OPERATIONS), data_dice.choice((None, fault, fault, fault))
         steps.append(Step(*parts, dice.randrange(1 << 16), dice.choice((5, 10, 20, 40, 40, 120))))
     return Plan(members, workers, tuple(steps))

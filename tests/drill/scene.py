@@ -30,6 +30,7 @@ class Violation(AssertionError):
 class History:
     outages: list[Outage] = dataclasses.field(default_factory=list)
     faults: list[Outage] = dataclasses.field(default_factory=list)
+    undone: list[Outage] = dataclasses.field(default_factory=list)  # from a backup to its restore
     aws_lost: list[float] = dataclasses.field(default_factory=list)  # when
     verdicts: list[Verdict] = dataclasses.field(default_factory=list)
     settled: list[Settled] = dataclasses.field(default_factory=list)
@@ -41,7 +42,7 @@ class Scene:
         self.plan, self.history = plan, History()
         self.folder = pathlib.Path(cleanups.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
         sizes = f"-size={plan.members}", f"-workers={plan.workers}"
-        self.lab = swarm.Swarm(*sizes, "-https", "-applications", f"-preload={public_shop.save_image(self.folder)}")
+        self.lab = swarm.Swarm(*sizes, "-https", "-applications", "-backups", f"-preload={public_shop.save_image(self.folder)}")
         cleanups.callback(self.lab.close)
         self.lab.timeout = 1200  # beyond every command's own limit
         self.cluster = self.lab.directory / "lab"
@@ -126,10 +127,17 @@ class Scene:
         answer = self.get("notes", database)
         return set(json.loads(answer)) if answer else None
 
-    def writers(self) -> dict[str, list[str]]:
-        """Returns the log of each copy of the volume, by its instance."""
+    def logs_of_writers(self) -> dict[str, pathlib.Path]:
+        """Returns the log in each copy of the volume, by its instance."""
         volume = "nodes/*/disk/var/lib/docker/volumes/notes_data/_data/writers"
-        return {path.parents[7].name: path.read_text().split() for path in self.as_mounted().glob(volume)}
+        return {path.parents[7].name: path for path in self.as_mounted().glob(volume)}
+
+    def writers(self) -> dict[str, list[str]]:
+        return {instance: path.read_text().split() for instance, path in self.logs_of_writers().items()}
+
+    def written_since(self, moment: float) -> list[str]:
+        """A move that has failed leaves a copy, which nothing may write."""
+        return [instance for instance, path in self.logs_of_writers().items() if path.stat().st_mtime > moment]
 
     def as_mounted(self) -> pathlib.Path:
         """Returns the lab's directory with the mounts that its nodes see."""
@@ -148,5 +156,12 @@ class Scene:
         return [service for service, count in counts.items() if count < 2]
 
     def home(self) -> str:
-        """Returns the worker with the volume."""
-        return next(name for name, each in self.lab.nodes("worker").items() if each["id"] in self.writers())
+        """Returns the worker with the volume's latest copy."""
+
+        def find() -> str | None:
+            logs, workers = self.logs_of_writers(), self.lab.nodes("worker")
+            with contextlib.suppress(FileNotFoundError, ValueError):  # a move or a restore is replacing the log
+                return max((logs[each["id"]].stat().st_mtime, name) for name, each in workers.items() if each["id"] in logs)[1]
+            return None
+
+        return str(until("a worker has the volume", find))

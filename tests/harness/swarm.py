@@ -235,4 +235,5 @@ class Swarm(lab.Lab):
         for client in getattr(self, "clients", {}).values():
             os.killpg(client.pid, signal.SIGKILL)
             client.communicate()
+        self.clients = {}
         super().close()

@@ -9,7 +9,7 @@ from polling import until
 
 class Selftest(lab.LabCase):
     def start(self, *options: str) -> None:
-        self.account = new_account.NewAccount("-https", "-applications", *options)
+        self.account = new_account.NewAccount("-https", "-applications", "-backups", *options)
         self.addCleanup(self.account.close)
 
     def outcomes(self, output: str) -> dict[str, str]:

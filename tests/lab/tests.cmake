@@ -5,10 +5,10 @@ endif()
 
 # `check all` runs these classes, which have the label "ci": deploys, volumes, rolls, upgrades, and the installed program.
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys Settings KeepingVersions
-  Disturbed Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined)
+  Disturbed Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined ComingBack)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
-  Silence)
+  Silence UnderWrites BadDays)
 # These emulate processors, and take three of ctest's slots.
 set(qemu_classes Machines SharedVolumes)
 

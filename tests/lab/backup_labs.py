@@ -1,0 +1,266 @@
+"""Backups, restores and moves, with real restic, SQLite and PostgreSQL. ./terrace-dev lab-test runs these cases."""
+
+import itertools
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Any
+
+import lab
+import notes_app
+import swarm
+import world
+import writers_app
+from data_labs import DataCase
+from polling import until
+from writers_app import DATABASES
+
+BUCKET = f"{world.ACCOUNT}-lab-backups"
+PASSPHRASE = "TERRACE_CA_PASSPHRASE=correct horse"
+Writes = dict[str, set[str]]
+
+
+class BackupCase(DataCase):
+    def begin_with_writers(self, *options: str) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
+        self.begin("-size=1", "-backups", f"-preload={writers_app.save_image(self.folder / 'writers.tar')}", *options)
+        self.writers = writers_app.Writers(self.swarm)
+
+    def deploy_writers(self, **changes: Any) -> None:
+        compose = self.writers.compose()
+        for name, change in changes.items():
+            compose["services"][name] |= change
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+
+    def as_json(self, *words: str, expect: int | None = 0) -> Any:
+        script = 'terrace "$@" 2>/dev/null'
+        return json.loads(self.swarm.run("exec", "sh", "-c", script, "sh", *words, "-json", expect=expect))
+
+    def aws(self, *words: str) -> str:
+        return self.swarm.run("exec", sys.executable, "-m", "awscli", *words)
+
+    def problems(self) -> dict[str, dict[str, Any]]:
+        return {each["code"]: each for each in self.as_json("status", expect=None)["health"]["problems"]}
+
+    def volumes(self) -> dict[str, dict[str, Any]]:
+        return {each["name"]: each for each in self.as_json("apps", "volumes")["volumes"]}
+
+    def back_up(self) -> tuple[str, Writes]:
+        """Returns the backup's ID, and the writes that it must have."""
+        written = self.writers.until_written()
+        return self.as_json("apps", "backup", "shop")["backup"], written
+
+    def stored(self, app: str = "shop") -> Writes:
+        self.writers.until_written(app)
+        places = {each: self.containers(f"{app}_{each}").popitem() for each in DATABASES}
+        return {each: self.writers.stored(each, worker, ids[0]) for each, (worker, ids) in places.items()}
+
+    def assert_has(self, written: Writes, app: str = "shop") -> Writes:
+        stored = self.stored(app)
+        self.assertEqual({each: written[each] - stored[each] for each in DATABASES}, dict.fromkeys(DATABASES, set()))
+        return stored
+
+
+class ComingBack(BackupCase):
+    def test_a_backup_is_restored_and_a_roll_loses_no_write(self) -> None:
+        self.begin_with_writers("-workers=1")
+        self.deploy_writers()
+        until("status misses a backup", lambda: "backup_none" in self.problems(), 60)
+        backup, early = self.back_up()
+        after = self.writers.until_written()
+        late = self.writers.until_written()
+        self.terrace("apps", "restore", "shop", expect=1)  # nobody answers its question
+        job = self.as_json("apps", "restore", "-auto-approve", "shop")
+        self.assertEqual(job["source"], backup)
+        stored = self.assert_has(early)
+        self.assertFalse(any(stored[each] & (late[each] - after[each]) for each in DATABASES))
+        kinds = {each["id"]: each["kind"] for each in self.as_json("apps", "backups", "shop")}
+        self.assertEqual(kinds, {backup: "manual", job["backup"]: "before-restore"})
+
+        first, began = self.swarm.nodes("worker"), time.time()
+        self.terrace("roll", "-auto-approve", "-all", "worker")
+        self.assertTrue(first.keys().isdisjoint(self.containers("shop_sqlite")))
+        self.writers.until_written()
+        times = {each: self.writers.acknowledged(each) for each in DATABASES}
+        self.assert_has({each: stored[each] | {k for k, at in times[each].items() if at > began} for each in DATABASES})
+        away = max(b - a for a, b in itertools.pairwise(at for at in times["sqlite"].values() if at > began))
+        lab.note("a roll moves two databases", away, time.time() - began)
+        self.assertFalse({code for code in self.problems() if code.startswith(("app_", "backup_"))} - {"backup_unsealed"})
+
+
+class UnderWrites(BackupCase):
+    def test_twenty_backups_pass_the_databases_checks(self) -> None:
+        self.begin_with_writers("-workers=1")
+        self.set_value("backups", "{ keep = 20 }")
+        self.terrace("up", "-auto-approve", "backups")
+        self.deploy_writers()
+        for backup, written in [self.back_up() for _ in range(20)]:
+            self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+            self.assert_has(written)
+
+
+class BadDays(BackupCase):
+    def test_what_fails_loses_nothing(self) -> None:
+        self.begin_with_writers("-workers=2")
+        self.deploy_writers()
+        self.backup, self.saved = self.back_up()
+        for part in (
+            self.a_copy_for_staging_is_removed_with_its_volumes,
+            self.a_full_disk_stops_a_restore,
+            self.a_failed_move_leaves_the_service_where_it_was,
+            self.a_lost_volume_waits_for_its_restore,
+            self.a_smaller_group_takes_the_volumes_along,
+            self.a_damaged_backup_is_found,
+        ):
+            with self.subTest(part.__name__):
+                part()
+                print(f"{part.__name__}: passed", flush=True)
+
+    def a_copy_for_staging_is_removed_with_its_volumes(self) -> None:
+        before = self.containers("shop_")
+        self.terrace("apps", "restore", "-auto-approve", "-into=copy", "shop")
+        self.assert_has(self.saved, "copy")
+        self.assertEqual(self.containers("shop_"), before)
+        delete = "apps", "volumes", "delete", "-auto-approve"
+        self.terrace(*delete, "-allow-data-loss", "copy_sqlite", expect=1)
+        self.terrace("apps", "remove", "-auto-approve", "copy")
+        self.terrace(*delete, "copy_sqlite", expect=1)
+        for name in "copy_sqlite", "copy_postgres":
+            self.assertFalse(self.volumes()[name]["used"])
+            self.terrace(*delete, "-allow-data-loss", name)
+        self.assertEqual(sorted(self.volumes()), ["shop_postgres", "shop_sqlite"])
+
+    def a_full_disk_stops_a_restore(self) -> None:
+        (worker,) = self.containers("shop_postgres")
+        volume = self.swarm.docker(worker, "volume", "inspect", "--format={{.Mountpoint}}", "shop_postgres").strip()
+        folder = self.swarm.directory / "nodes" / self.swarm.nodes("worker")[worker]["id"]
+        dockerd = max(swarm.processes_with("cmdline", f"\0--data-root={folder}/"))
+        as_docker = ["nsenter", "--mount", f"--target={dockerd}", "sh", "-ec"]
+        self.terrace("apps", "scale", "shop", "postgres=0")
+        until("it has stopped", lambda: not self.containers("shop_postgres"))
+        shrink = 'cp -a "$0" "$0.copy"; mount -t tmpfs -o size=60m none "$0"; cp -a "$0.copy/." "$0"'
+        subprocess.run([*as_docker, shrink, volume], check=True)
+        self.terrace("apps", "scale", "shop", "postgres=file")
+        written = self.writers.until_written()
+        job = self.as_json("apps", "restore", "-auto-approve", "shop", expect=1)
+        subprocess.run([*as_docker, 'mount -o remount,size=1g "$0"', volume], check=True)
+        self.assertIn("disk is full", job["error"])
+        self.assert_has(written)
+
+    def a_failed_move_leaves_the_service_where_it_was(self) -> None:
+        (home,) = self.containers("shop_sqlite")
+        (other,) = set(self.swarm.nodes("worker")) - {home}
+        self.swarm.docker(other, "run", "--rm", "-v", "shop_sqlite:/data", "writers:1", "touch", "/data/foreign")
+        said = self.terrace("autorepair", "replace", "-auto-approve", self.swarm.nodes("worker")[home]["id"], expect=1)
+        self.assertIn("has another volume shop_sqlite", " ".join(said.split()))
+        self.assertEqual(list(self.containers("shop_sqlite")), [home])
+        self.assert_has(self.writers.until_written())
+        self.swarm.docker(other, "run", "--rm", "-v", "shop_sqlite:/data", "writers:1", "rm", "/data/foreign")
+
+    def a_lost_volume_waits_for_its_restore(self) -> None:
+        (home,) = self.containers("shop_sqlite")
+        self.swarm.run("replace", home)
+        problem = until("status names the command", lambda: self.problems().get("app_volume_lost"), 300)
+        self.assertEqual(problem["command"], "terrace apps restore shop")
+        self.swarm.until_joined(1)
+        self.assertEqual(self.containers("shop_sqlite"), {})
+        self.terrace("apps", "backup", "shop", expect=1)
+        self.swarm.run("exec", "timeout", "-s", "KILL", "5", "terrace", "apps", "restore", "-auto-approve", "shop", expect=None)
+        self.terrace("apps", "restore", "-auto-approve", "shop")
+        self.assert_has(self.saved)
+        self.assertNotIn("app_volume_lost", self.problems())
+
+    def a_smaller_group_takes_the_volumes_along(self) -> None:
+        stored, began = self.stored(), time.time()
+        self.set_value("worker_size", "{ min = 1, desired = 1, max = 1 }")
+        self.terrace("up", "-auto-approve", "-only", "worker")
+        self.assertEqual(len({each["instance"] for each in self.volumes().values()}), 1)
+        times = {each: self.writers.acknowledged(each) for each in DATABASES}
+        self.assert_has({each: stored[each] | {k for k, at in times[each].items() if at > began} for each in DATABASES})
+
+    def a_damaged_backup_is_found(self) -> None:
+        self.terrace("apps", "backup", "-check", "shop")
+        packs = json.loads(self.aws("s3api", "list-objects-v2", f"--bucket={BUCKET}", "--prefix=restic/shop/"))
+        path = self.folder / "pack"
+        for pack in (each for each in packs["Contents"] if "/data/" in each["Key"] and each["Size"] > 1 << 20):
+            self.aws("s3", "cp", f"s3://{BUCKET}/{pack['Key']}", str(path))
+            path.write_bytes(path.read_bytes()[:1000] + bytes(99_000) + path.read_bytes()[100_000:])
+            self.aws("s3", "cp", str(path), f"s3://{BUCKET}/{pack['Key']}")
+        stored = self.stored()
+        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", self.backup, expect=1)
+        self.assert_has(stored)
+        self.terrace("apps", "backup", "-check", "shop", expect=1)
+        self.assertEqual(self.problems()["backup_damaged"]["severity"], "warning")
+        for folder in "backups", "restic":  # as docs/backups.md says
+            self.aws("s3", "mv", "--recursive", f"s3://{BUCKET}/{folder}/shop/", f"s3://{BUCKET}/old/{folder}/shop/")
+        self.back_up()
+        self.terrace("apps", "backup", "-check", "shop")
+        self.assertNotIn("backup_damaged", self.problems())
+
+
+class LostRegion(BackupCase):
+    def begin_with_database(self) -> None:
+        self.begin_with_writers("-workers=1", "-applications")
+        self.set_value("rds_engines", notes_app.VALUES["rds_engines"])
+        self.set_value("applications", "{ shop = { database = true } }")
+        self.terrace("up", "-auto-approve", *notes_app.STACKS)
+
+    def in_client(self, script: str) -> str:
+        ((worker, ids),) = self.containers("shop_client").items()
+        return self.swarm.docker(worker, "exec", ids[0], "sh", "-c", script)
+
+    def sql(self, text: str) -> str:
+        return self.in_client(f'{writers_app.POSTGRES}/bin/psql -qAt "$(cat /run/secrets/database_url)" -c "{text}"')
+
+    def test_a_second_lab_serves_the_application_with_its_data(self) -> None:
+        self.begin_with_database()
+        self.swarm.run("exec", "env", PASSPHRASE, "terrace", "certs", "create")
+        self.swarm.run("exec", "sh", "-c", "printf swordfish | terrace apps secret set shop word")
+        compose = self.writers.compose() | {"secrets": {each: {"external": True} for each in ("word", "database_url")}}
+        compose["services"]["client"]["secrets"] = ["word", "database_url"]
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+        self.sql("CREATE TABLE orders AS SELECT 1 AS n")
+        backup, saved = self.back_up()
+        self.sql("UPDATE orders SET n = 2; CREATE TABLE later ()")
+        self.terrace("apps", "restore", "-auto-approve", "shop")
+        self.assertEqual(self.sql("SELECT n, to_regclass('later') FROM orders"), "1|\n")
+
+        kept = self.folder
+        self.aws("s3", "sync", f"s3://{BUCKET}", str(kept / "bucket"))
+        (self.cluster / "certs").rename(kept / "certs")
+        self.swarm.close()
+        self.read_by_hand(kept, backup)
+
+        self.begin_with_database()
+        self.aws("s3", "mb", "s3://old-backups")
+        self.aws("s3", "sync", str(kept / "bucket"), "s3://old-backups")
+        restore = "terrace", "apps", "restore", "-auto-approve", "-from=old-backups", f"-certs={kept}/certs", "shop"
+        self.assertIn("Wrong passphrase", self.swarm.run("exec", "env", f"{PASSPHRASE}s", *restore, expect=1))
+        self.assertEqual(self.as_json("apps")["applications"], [])
+        self.swarm.run("exec", "env", PASSPHRASE, *restore)
+        self.assert_has(saved)
+        self.assertEqual(self.sql("SELECT n FROM orders"), "1\n")
+        self.assertEqual(self.in_client("cat /run/secrets/word"), "swordfish")
+        self.back_up()
+
+    def read_by_hand(self, kept: pathlib.Path, backup: str) -> None:
+        """Follows docs/backups.md."""
+        script = f"""set -e
+            export RESTIC_PASSWORD=$(openssl cms -decrypt -inform PEM -in bucket/passwords/shop/*/*.pem \\
+                -inkey certs/rootCA-key.pem -passin env:TERRACE_CA_PASSPHRASE)
+            export RESTIC_REPOSITORY=$(echo bucket/restic/shop/*)
+            restic --no-cache restore latest --tag {backup} --path /volumes --target .
+            restic --no-cache dump latest --tag {backup} --path /database /database/database.dump >database.dump
+            $(dirname $(readlink -f $(which postgres)))/pg_restore --file=- database.dump
+            sqlite3 volumes/shop_sqlite/db 'PRAGMA integrity_check'
+            openssl enc -d -aes-256-cbc -pbkdf2 -pass env:RESTIC_PASSWORD -in bucket/applications/shop/{backup}.enc"""
+        said = subprocess.check_output(["env", PASSPHRASE, "bash", "-c", script], cwd=kept, text=True)
+        for part in "COPY public.orders", "\nok\n", "swordfish":
+            self.assertIn(part, said)
+
+
+if __name__ == "__main__":
+    lab.main()
