@@ -107,7 +107,8 @@ def main() -> int:
             Drill(scene).run()
         except (AssertionError, subprocess.TimeoutExpired) as error:
             print(scene.lab.logs(), *scene.history.commands[-4:], f"The drill failed: {error}", sep="\n\n")
-            print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} -seed {options.seed}{' -data' * options.data}")
+            flags = f"-seed {options.seed}" + " -data" * options.data
+            print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} {flags}")
             return 1
         print(f"The drill passed: {options.steps} steps, {len(scene.requests())} requests.")
     return 0

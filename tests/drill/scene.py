@@ -42,7 +42,8 @@ class Scene:
         self.plan, self.history = plan, History()
         self.folder = pathlib.Path(cleanups.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
         sizes = f"-size={plan.members}", f"-workers={plan.workers}"
-        self.lab = swarm.Swarm(*sizes, "-https", "-applications", "-backups", f"-preload={public_shop.save_image(self.folder)}")
+        image = public_shop.save_image(self.folder)
+        self.lab = swarm.Swarm(*sizes, "-https", "-applications", "-backups", f"-preload={image}")
         cleanups.callback(self.lab.close)
         self.lab.timeout = 1200  # beyond every command's own limit
         self.cluster = self.lab.directory / "lab"
@@ -161,7 +162,8 @@ class Scene:
         def find() -> str | None:
             logs, workers = self.logs_of_writers(), self.lab.nodes("worker")
             with contextlib.suppress(FileNotFoundError, ValueError):  # a move or a restore is replacing the log
-                return max((logs[each["id"]].stat().st_mtime, name) for name, each in workers.items() if each["id"] in logs)[1]
+                own = {name: logs[each["id"]] for name, each in workers.items() if each["id"] in logs}
+                return max(own, key=lambda name: own[name].stat().st_mtime)
             return None
 
         return str(until("a worker has the volume", find))

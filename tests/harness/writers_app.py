@@ -39,8 +39,8 @@ SCRIPTS = {
     "write": WRITE,
     "sqlite": """sh /write sqlite | sqlite3 -bail -cmd '.timeout 9000' -cmd 'PRAGMA journal_mode = WAL' /data/db |
         nc $LISTENER 7000""",
-    "postgres": f"""[ -e /data/ready ] || {{ rm -rf /data/db && {POSTGRES}/bin/initdb -Nk -A trust /data/db && sync -f /data &&
-        echo host all all all trust >>/data/db/pg_hba.conf && touch /data/ready; }}
+    "postgres": f"""[ -e /data/ready ] || {{ rm -rf /data/db && {POSTGRES}/bin/initdb -Nk -A trust /data/db &&
+        sync -f /data && echo host all all all trust >>/data/db/pg_hba.conf && touch /data/ready; }}
         exec {POSTGRES}/bin/postgres -D /data/db -h '*' -k /tmp -c shared_buffers=8MB""",
     "client": f"""while sleep 0.5; do
         sh /write postgres | {POSTGRES}/bin/psql -qAt -v ON_ERROR_STOP=1 -h postgres -U postgres | nc $LISTENER 7000
@@ -105,8 +105,8 @@ class Writers:
 
     def until_written(self, app: str = "shop") -> dict[str, set[str]]:
         """Waits for further writes to each database, and returns all."""
-        before = {each: len(self.acknowledged(each, app)) for each in DATABASES}
-        until(f"{app} writes", lambda: all(len(self.acknowledged(each, app)) > before[each] + 5 for each in before), 180)
+        goal = {each: len(self.acknowledged(each, app)) + 5 for each in DATABASES}
+        until(f"{app} writes", lambda: all(len(self.acknowledged(each, app)) > goal[each] for each in goal), 180)
         return {each: set(self.acknowledged(each, app)) for each in DATABASES}
 
     def stored(self, database: str, worker: str, container: str) -> set[str]:

@@ -88,7 +88,8 @@ class ComingBack(BackupCase):
         self.assert_has({each: stored[each] | {k for k, at in times[each].items() if at > began} for each in DATABASES})
         away = max(b - a for a, b in itertools.pairwise(at for at in times["sqlite"].values() if at > began))
         lab.note("a roll moves two databases", away, time.time() - began)
-        self.assertFalse({code for code in self.problems() if code.startswith(("app_", "backup_"))} - {"backup_unsealed"})
+        codes = [code for code in self.problems() if code.startswith(("app_", "backup_"))]
+        self.assertEqual(codes, ["backup_unsealed"], "the lab has no certs/")
 
 
 class UnderWrites(BackupCase):
@@ -168,8 +169,9 @@ class BadDays(BackupCase):
         self.swarm.until_joined(1)
         self.assertEqual(self.containers("shop_sqlite"), {})
         self.terrace("apps", "backup", "shop", expect=1)
-        self.swarm.run("exec", "timeout", "-s", "KILL", "5", "terrace", "apps", "restore", "-auto-approve", "shop", expect=None)
-        self.terrace("apps", "restore", "-auto-approve", "shop")
+        restore = "apps", "restore", "-auto-approve", "shop"
+        self.swarm.run("exec", "timeout", "-s", "KILL", "5", "terrace", *restore, expect=None)
+        self.terrace(*restore)
         self.assert_has(self.saved)
         self.assertNotIn("app_volume_lost", self.problems())
 

@@ -57,8 +57,8 @@ class Bucket(Case):
         self.begin("backups")
         self.terrace("up", "-auto-approve", "worker")
         s3, records = self.client("s3"), f"{world.ACCOUNT}-harbor-cloudinit"
-        secret = {"Name": f"/harbor/backups/passwords/shop/{SAMPLE['key']}", "Value": "imported", "Type": "SecureString"}
-        self.client("ssm").put_parameter(**secret)
+        name = f"/harbor/backups/passwords/shop/{SAMPLE['key']}"
+        self.client("ssm").put_parameter(Name=name, Value="imported", Type="SecureString")
         backup = {key: value for key, value in SAMPLE.items() if key != "database"}
         s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{SAMPLE['id']}.json", Body=json.dumps(backup))
         report = json.loads((SAMPLES / "etcd-apps-status.json").read_text())

@@ -41,9 +41,14 @@ class Booting(lab.LabCase):
         self.units_run_on_their_disks(one)
         self.images_come_from_the_lab(one)
         one.etcdctl("put", "kept", "yes")
+        disk_of_volumes = "df --output=source /var/lib/docker/volumes | tail -n 1"
+        self.assertEqual(one.sh("worker-1", disk_of_volumes), one.sh("worker-1", "realpath /dev/xvdc"))
+        # As on a node from before volumes were on the data disk.
+        one.sh("worker-1", "unshare --mount sh -c 'cd /var/lib/docker && umount -l volumes && mkdir volumes/old'")
 
         one.run("reboot", "all")
         self.until_booted(one, 2)
+        self.assertEqual(one.sh("worker-1", disk_of_volumes), one.sh("worker-1", "realpath /dev/xvdb"))
         self.stopped_in_order(one, "etcd-1", "terrace-etcd.service", "docker.service", "var-lib-docker.mount")
         self.stopped_in_order(one, "etcd-1", "terrace-etcd.service", "var-lib-etcd.mount")
         for name in NODES:

@@ -44,9 +44,9 @@ touch_recent_files() {
 }
 
 result() {
-  snapshot=$(sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p' /tmp/saved | tail -n 1)
+  saved=$(sed -n 's/^snapshot \([0-9a-f]*\) saved$/\1/p' /tmp/saved | tail -n 1)
   kib=$(du -sk "$1" 2>/dev/null | cut -f 1)
-  echo "result snapshot=$snapshot kib=$kib since=${SINCE:-0} pause=${paused_for:-0}"
+  echo "result snapshot=$saved kib=$kib since=${SINCE:-0} pause=${paused_for:-0}"
 }
 
 # The node's agent pauses the containers with these volumes while "pause" is the last line, and confirms with a signal.
@@ -149,8 +149,8 @@ case $1 in
   erase) find /volumes -mindepth 2 -maxdepth 2 -exec rm -rf {} + ;;
   check)
     restic list snapshots --no-lock >/tmp/snapshots || { cat /tmp/snapshots && exit 1; }
-    for snapshot in $SNAPSHOTS; do
-      grep -q "^$snapshot" /tmp/snapshots || fail "the snapshot $snapshot is missing"
+    for id in $SNAPSHOTS; do
+      grep -q "^$id" /tmp/snapshots || fail "the snapshot $id is missing"
     done
     restic check --no-lock --read-data-subset "$SUBSET"
     ;;
