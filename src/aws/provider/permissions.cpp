@@ -32,6 +32,7 @@ constexpr Grant kPrefixes[] = {
 // read.
 constexpr Grant kActions[] = {
     {"s3:CompleteMultipartUpload", "PutObject"},
+    {"s3:CopyObject", "GetObject PutObject"},
     {"s3:CreateMultipartUpload", "PutObject"},
     {"s3:DeleteBucketEncryption", "PutEncryptionConfiguration"},
     {"s3:DeleteBucketLifecycle", "PutLifecycleConfiguration"},

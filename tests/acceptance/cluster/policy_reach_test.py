@@ -29,12 +29,12 @@ VALUES = cluster.EVERYTHING + cluster.HTTPS + cluster.APPLICATIONS
 SIMILAR = (
     "harbor-east-worker",
     "harbor-east-config",
-    "harbor-backups",
+    "harbor-archive",
     "old-harbor-config",
     "harbor2-etcd",
     "harbor-east",
 )
-FOREIGN_BUCKETS = ("acme-harbor-config", f"{world.ACCOUNT}-harbor-backups", f"{world.ACCOUNT}-old-harbor-config")
+FOREIGN_BUCKETS = ("acme-harbor-config", f"{world.ACCOUNT}-harbor-archive", f"{world.ACCOUNT}-old-harbor-config")
 EAST_TAG = {"aws:ResourceTag/Cluster": "harbor-east"}
 # What a caller can put into any request.
 CLAIMS = {
