@@ -7,6 +7,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "records/catalog.h"
 
@@ -45,9 +46,8 @@ void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<
     for (const std::string& instance : home.instances) {
       if (home.gone.empty() && !schedulable.contains(instance))
         service->why = fmt::format(
-            "waiting for the node {0}, which has {1}. To give up that node and its data, run \"terrace autorepair "
-            "replace "
-            "{0}\"",
+            "waiting for the node {0}, which has {1}. To give up that node and its data, run "
+            "\"terrace autorepair replace {0}\"",
             instance, fmt::join(home.volumes, ", "));
     }
   }

@@ -5,6 +5,7 @@
 
 #include "base/json_fields.h"
 #include "cli/commands/apps/apps_commands.h"
+#include "cli/commands/commands.h"
 #include "cli/run/cluster/passphrase.h"
 #include "cli/views/table.h"
 #include "cluster/apps/backups.h"

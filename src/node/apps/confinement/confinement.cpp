@@ -22,8 +22,7 @@ using Json = nlohmann::json;
 // A rendering has these of terrace's labels. The leader alone sets the others, on services that it treats specially.
 constexpr const char* kServiceLabels =
     "alarm backup deploy dns_opt fingerprint held https idle lock login migration needs rebalance registry-error "
-    "schedule "
-    "selinux timeout version watch";
+    "schedule selinux timeout version watch";
 constexpr const char* kLocalLogDrivers = "json-file local journald none";
 constexpr const char* kContainer = "TaskTemplate.ContainerSpec";
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "aws/to_error.h"
 #include "base/encoding.h"
 #include "base/try.h"
+#include "compose/files.h"
 #include "node/apps/state/parameters.h"
 #include "node/runtime/certificates.h"
 #include "pki/encryption.h"
@@ -15,10 +17,6 @@ namespace terrace::node {
 namespace {
 
 constexpr size_t kBackupKeyBytes = 32;
-
-std::string short_digest(const std::string& text) {
-  return hex_encode(sha256(text)).substr(0, 12);
-}
 
 }  // namespace
 
@@ -31,7 +29,7 @@ std::string imported_password_parameter(const std::string& cluster, const std::s
 }
 
 std::string BackupKey::id() const {
-  return short_digest(secret);
+  return short_hash(secret);
 }
 
 std::string BackupKey::password_of(const std::string& app) const {
@@ -84,7 +82,7 @@ Task<Result<bool>> seal_backup_password(aws::Client& client, Random& random, Dur
   if (root == chain.end()) co_return false;
   const Result<std::string, std::string> sealed = pki::seal(key.password_of(app), *root);
   if (!sealed.ok()) co_return Failure{"sealing the password: " + sealed.error()};
-  const auto record = kSealedPassword.of(app).of(key.id()).of(short_digest(root->public_key.pem()));
+  const auto record = kSealedPassword.of(app).of(key.id()).of(short_hash(root->public_key.pem()));
   CO_TRY(co_await record.write(bucket, *sealed));
   co_return true;
 }

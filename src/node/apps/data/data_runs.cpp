@@ -10,6 +10,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "base/try.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/writer_pause.h"
