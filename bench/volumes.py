@@ -36,15 +36,10 @@ def measured(name: str, writers: Any) -> Iterator[None]:
     yield
     took = time.time() - began
     stop.set()
-    until_written(writers)
-    times = [began, *(at for at in writers.acknowledged("sqlite").values() if at > began)]
+    writers.until_written(databases=("sqlite",))
+    times = [began, *writers.acknowledged("sqlite", since=began).values()]
     away = max(after - before for before, after in itertools.pairwise(times))
     print(f"{name}: {took:.1f} s; no write for {away:.1f} s; restic used {max(peaks) >> 10} MiB", flush=True)
-
-
-def until_written(writers: Any) -> None:
-    before = len(writers.acknowledged("sqlite"))
-    swarm.until("it writes", lambda: len(writers.acknowledged("sqlite")) > before, 180)
 
 
 def measure(lab: Any, folder: pathlib.Path, gib: float) -> None:

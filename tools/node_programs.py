@@ -79,32 +79,26 @@ def install_docker() -> str:
         return ""
 
 
-def install_postgresql() -> str:
+def install_from_conda(program: str, package: str, version: str, parent: pathlib.Path) -> str:
     """Returns the reason for a failure, or an empty string."""
     with locked():
-        if (BIN / "postgres").exists():
+        if (BIN / program).exists():
             return ""
         if shutil.which("micromamba") is None:
             return "micromamba, which installs it, is not on PATH"
-        # Root runs the server as nobody, who can't enter root's home.
-        prefix = (pathlib.Path("/var/cache/terrace") if os.geteuid() == 0 else FOLDER) / f"postgresql-{POSTGRESQL}"
-        print(f"Installing PostgreSQL {POSTGRESQL} into {prefix}", flush=True)
-        if not referee.install_packages(prefix, f"postgresql={POSTGRESQL}"):
+        prefix = parent / f"{package}-{version}"
+        print(f"Installing {package} {version} into {prefix}", flush=True)
+        if not referee.install_packages(prefix, f"{package}={version}"):
             return "micromamba could not install it"
-        link(prefix / "bin/postgres")
+        link(prefix / "bin" / program)
         return ""
+
+
+def install_postgresql() -> str:
+    # Root runs the server as nobody, who can't enter root's home.
+    parent = pathlib.Path("/var/cache/terrace") if os.geteuid() == 0 else FOLDER
+    return install_from_conda("postgres", "postgresql", POSTGRESQL, parent)
 
 
 def install_restic() -> str:
-    """Returns the reason for a failure, or an empty string."""
-    with locked():
-        if (BIN / "restic").exists():
-            return ""
-        if shutil.which("micromamba") is None:
-            return "micromamba, which installs it, is not on PATH"
-        prefix = FOLDER / f"restic-{RESTIC}"
-        print(f"Installing restic {RESTIC} into {prefix}", flush=True)
-        if not referee.install_packages(prefix, f"restic={RESTIC}"):
-            return "micromamba could not install it"
-        link(prefix / "bin/restic")
-        return ""
+    return install_from_conda("restic", "restic", RESTIC, FOLDER)

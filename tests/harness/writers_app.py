@@ -98,16 +98,17 @@ class Writers:
         services["client"] = common | {"command": ["sh", "/client"]}
         return {"services": services, "volumes": {name: {} for name in DATABASES}}
 
-    def acknowledged(self, database: str, app: str = "shop") -> dict[str, float]:
+    def acknowledged(self, database: str, app: str = "shop", since: float = 0) -> dict[str, float]:
         """Returns the time of each write, by its ID."""
         lines = (line.split() for line in self.file.read_text().split("\n")[:-1])
-        return {words[3]: float(words[0]) for words in lines if words[1:3] == [app, database]}
+        times = {words[3]: float(words[0]) for words in lines if words[1:3] == [app, database]}
+        return {write: at for write, at in times.items() if at > since}
 
-    def until_written(self, app: str = "shop") -> dict[str, set[str]]:
+    def until_written(self, app: str = "shop", databases: tuple[str, ...] = DATABASES) -> dict[str, set[str]]:
         """Waits for further writes to each database, and returns all."""
-        goal = {each: len(self.acknowledged(each, app)) + 5 for each in DATABASES}
+        goal = {each: len(self.acknowledged(each, app)) + 5 for each in databases}
         until(f"{app} writes", lambda: all(len(self.acknowledged(each, app)) > goal[each] for each in goal), 180)
-        return {each: set(self.acknowledged(each, app)) for each in DATABASES}
+        return {each: set(self.acknowledged(each, app)) for each in databases}
 
     def stored(self, database: str, worker: str, container: str) -> set[str]:
         """Returns the IDs of the rows, after the database's own integrity check."""

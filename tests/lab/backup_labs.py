@@ -29,11 +29,8 @@ class BackupCase(DataCase):
         self.begin("-size=1", "-backups", f"-preload={writers_app.save_image(self.folder / 'writers.tar')}", *options)
         self.writers = writers_app.Writers(self.swarm)
 
-    def deploy_writers(self, **changes: Any) -> None:
-        compose = self.writers.compose()
-        for name, change in changes.items():
-            compose["services"][name] |= change
-        self.terrace("apps", "deploy", self.write_app("shop", compose))
+    def deploy_writers(self) -> None:
+        self.terrace("apps", "deploy", self.write_app("shop", self.writers.compose()))
 
     def as_json(self, *words: str, expect: int | None = 0) -> Any:
         script = 'terrace "$@" 2>/dev/null'
@@ -57,6 +54,9 @@ class BackupCase(DataCase):
         self.writers.until_written(app)
         places = {each: self.containers(f"{app}_{each}").popitem() for each in DATABASES}
         return {each: self.writers.stored(each, worker, ids[0]) for each, (worker, ids) in places.items()}
+
+    def with_later_writes(self, stored: Writes, moment: float) -> Writes:
+        return {each: stored[each] | set(self.writers.acknowledged(each, since=moment)) for each in DATABASES}
 
     def assert_has(self, written: Writes, app: str = "shop") -> Writes:
         stored = self.stored(app)
@@ -84,9 +84,8 @@ class ComingBack(BackupCase):
         self.terrace("roll", "-auto-approve", "-all", "worker")
         self.assertTrue(first.keys().isdisjoint(self.containers("shop_sqlite")))
         self.writers.until_written()
-        times = {each: self.writers.acknowledged(each) for each in DATABASES}
-        self.assert_has({each: stored[each] | {k for k, at in times[each].items() if at > began} for each in DATABASES})
-        away = max(b - a for a, b in itertools.pairwise(at for at in times["sqlite"].values() if at > began))
+        self.assert_has(self.with_later_writes(stored, began))
+        away = max(b - a for a, b in itertools.pairwise(self.writers.acknowledged("sqlite", since=began).values()))
         lab.note("a roll moves two databases", away, time.time() - began)
         codes = [code for code in self.problems() if code.startswith(("app_", "backup_"))]
         self.assertEqual(codes, ["backup_unsealed"], "the lab has no certs/")
@@ -180,8 +179,7 @@ class BadDays(BackupCase):
         self.set_value("worker_size", "{ min = 1, desired = 1, max = 1 }")
         self.terrace("up", "-auto-approve", "-only", "worker")
         self.assertEqual(len({each["instance"] for each in self.volumes().values()}), 1)
-        times = {each: self.writers.acknowledged(each) for each in DATABASES}
-        self.assert_has({each: stored[each] | {k for k, at in times[each].items() if at > began} for each in DATABASES})
+        self.assert_has(self.with_later_writes(stored, began))
 
     def a_damaged_backup_is_found(self) -> None:
         self.terrace("apps", "backup", "-check", "shop")
