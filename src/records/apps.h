@@ -58,6 +58,10 @@ std::string to_string(AppPhase phase);  // "rolled back"
 inline bool has_ended(AppPhase phase) {
   return phase == AppPhase::kRunning || phase == AppPhase::kRolledBack || phase == AppPhase::kFailed;
 }
+// Whether no deploy runs or is due. A new swarm lacks the services until they are deployed again.
+inline bool is_settled(AppPhase phase, bool has_services) {
+  return phase == AppPhase::kFailed || (has_ended(phase) && has_services);
+}
 
 // The steps of a deploy with migrations: the services that they need are deployed, the migrations run, and then the
 // whole version is deployed. Every other rollout has only the last.

@@ -10,7 +10,6 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 
-import swarm
 from plan import Step
 from polling import until
 from scene import STREAMS, Scene
@@ -32,10 +31,6 @@ class Faults:
         hurts = node.startswith("worker") or (is_only_manager and step.seconds > HARMLESS_SILENCE)
         return self.scene.outage(STREAMS if hurts else [], 90)
 
-    def process(self, node: str, argument: str) -> int:
-        folder = self.lab.directory / "nodes" / self.lab.all_nodes()[node]["id"]
-        return max(swarm.processes_with("cmdline", f"\0{argument}={folder}/"))
-
     @contextlib.contextmanager
     def power_cut(self, step: Step, node: str = "") -> Iterator[None]:
         node = node or self.node(step)
@@ -56,7 +51,7 @@ class Faults:
     @contextlib.contextmanager
     def freeze_docker(self, step: Step) -> Iterator[None]:
         with self.silence(step, node := self.node(step)):
-            os.kill(dockerd := self.process(node, "--data-root"), signal.SIGSTOP)
+            os.kill(dockerd := self.lab.process(node), signal.SIGSTOP)
             yield
             with contextlib.suppress(ProcessLookupError):
                 os.kill(dockerd, signal.SIGCONT)
@@ -86,7 +81,7 @@ class Faults:
 
     @contextlib.contextmanager
     def kill_agent(self, step: Step) -> Iterator[None]:
-        os.kill(self.process(self.node(step), "-root"), signal.SIGKILL)
+        os.kill(self.lab.process(self.node(step), "-root"), signal.SIGKILL)
         yield
 
     @contextlib.contextmanager

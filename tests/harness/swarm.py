@@ -110,6 +110,13 @@ class Swarm(lab.Lab):
     def docker(self, node, *words):
         return self.run("exec", f"-node={node}", "docker", *words)
 
+    def folder_of(self, node: str) -> pathlib.Path:
+        return self.directory / "nodes" / self.all_nodes()[node]["id"]
+
+    def process(self, node: str, option: str = "--data-root") -> int:
+        """Returns the node's process that has a path of the node in this option: by default, dockerd."""
+        return max(processes_with("cmdline", f"\0{option}={self.folder_of(node)}/"))
+
     def containers(self):
         """Returns the container status of each reachable node, by name."""
         return {

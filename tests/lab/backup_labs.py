@@ -11,7 +11,6 @@ from typing import Any
 
 import lab
 import notes_app
-import swarm
 import world
 import writers_app
 from data_labs import DataCase
@@ -136,9 +135,7 @@ class BadDays(BackupCase):
     def a_full_disk_stops_a_restore(self) -> None:
         (worker,) = self.containers("shop_postgres")
         volume = self.swarm.docker(worker, "volume", "inspect", "--format={{.Mountpoint}}", "shop_postgres").strip()
-        folder = self.swarm.directory / "nodes" / self.swarm.nodes("worker")[worker]["id"]
-        dockerd = max(swarm.processes_with("cmdline", f"\0--data-root={folder}/"))
-        as_docker = ["nsenter", "--mount", f"--target={dockerd}", "sh", "-ec"]
+        as_docker = ["nsenter", "--mount", f"--target={self.swarm.process(worker)}", "sh", "-ec"]
         self.terrace("apps", "scale", "shop", "postgres=0")
         until("it has stopped", lambda: not self.containers("shop_postgres"))
         shrink = 'cp -a "$0" "$0.copy"; mount -t tmpfs -o size=60m none "$0"; cp -a "$0.copy/." "$0"'
@@ -199,6 +196,102 @@ class BadDays(BackupCase):
         self.back_up()
         self.terrace("apps", "backup", "-check", "shop")
         self.assertNotIn("backup_damaged", self.problems())
+
+
+class Upkeep(BackupCase):
+    def test_the_cluster_keeps_its_backups_without_an_operator(self) -> None:
+        self.begin_with_writers("-workers=2")
+        self.set_value("backups", "{ keep = 2 }")
+        self.set_value("alarm_emails", '["ops@example.com"]')
+        self.terrace("up", "-auto-approve", "-only", "iam", "alarms")
+        self.compose = self.writers.compose()
+        for part in (
+            self.a_schedule_replaces_old_backups,
+            self.a_restore_runs_the_migrations_that_its_data_lacks,
+            self.a_service_that_does_not_start_on_its_new_node_returns,
+            self.a_failed_backup_is_an_alarm,
+        ):
+            with self.subTest(part.__name__):
+                part()
+                print(f"{part.__name__}: passed", flush=True)
+
+    def deploy_with_schedule(self, schedule: str) -> None:
+        self.compose["services"]["client"]["deploy"] = {"labels": {"terrace.backup": schedule}}
+        self.terrace("apps", "deploy", self.write_app("shop", self.compose))
+
+    def backups(self) -> set[str]:
+        return {each["id"] for each in self.as_json("apps", "backups", "shop")}
+
+    def jobs(self, kind: str) -> list[str]:
+        return [each["state"] for each in self.as_json("apps", "volumes")["jobs"] if each["kind"] == kind]
+
+    def snapshots(self) -> int:
+        return self.aws("s3", "ls", "--recursive", f"s3://{BUCKET}/restic/shop/").count("/snapshots/")
+
+    def a_schedule_replaces_old_backups(self) -> None:
+        self.deploy_with_schedule("* * * * *")
+        manual, written = self.back_up()
+        first = until("a backup is scheduled", lambda: self.backups() - {manual}, 120)
+        until("it has expired", lambda: not first <= self.backups(), 300)
+        self.deploy_with_schedule("off")
+        until("the rest is pruned", lambda: len(self.backups()) == 3 and "active" not in self.jobs("prune"), 120)
+        self.assertEqual(set(self.jobs("prune")), {"succeeded"})
+        kept = self.as_json("apps", "backups", "shop")
+        self.assertIn(manual, self.backups())
+        self.assertEqual(self.snapshots(), sum(len(each["parts"]) for each in kept))
+        self.terrace("apps", "backup", "-check", "shop")
+        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", manual)
+        self.assert_has(written)
+
+    def a_restore_runs_the_migrations_that_its_data_lacks(self) -> None:
+        backup, _ = self.back_up()
+        psql = [f"{writers_app.POSTGRES}/bin/psql", "-qAt", "-h", "postgres", "-U", "postgres", "-c"]
+        retry = 'until "$$@"; do sleep 1; done'
+        services = self.compose["services"]
+        services["migrate"] = {
+            "image": "writers:1",
+            "command": ["sh", "-c", retry, "sh", *psql, "CREATE TABLE IF NOT EXISTS added AS SELECT now()"],
+            "depends_on": ["postgres"],
+        }
+        services["client"]["depends_on"] = {"migrate": {"condition": "service_completed_successfully"}}
+        self.deploy_with_schedule("off")
+
+        def migrated() -> str:
+            ((worker, ids),) = self.containers("shop_client").items()
+            return self.swarm.docker(worker, "exec", ids[0], *psql, "SELECT * FROM added")
+
+        before = migrated()
+        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+        self.assertGreater(migrated(), before)
+
+    def a_service_that_does_not_start_on_its_new_node_returns(self) -> None:
+        (home,) = self.containers("shop_sqlite")
+        instance = self.swarm.nodes("worker")[home]["id"]
+        sqlite = self.compose["services"]["sqlite"]
+        host = self.swarm.docker(home, "info", "--format={{.Name}}").strip()
+        sqlite["environment"] = sqlite["environment"] | {"NODE": "{{.Node.Hostname}}"}
+        sqlite["command"] = ["sh", "-c", f"[ $$NODE = {host} ] && exec sh /sqlite"]
+        self.deploy_with_schedule("off")
+        stored, began = self.stored(), time.time()
+        self.terrace("autorepair", "replace", "-auto-approve", instance, expect=1)
+        self.assertEqual(self.jobs("move"), ["failed"])
+        self.assertEqual(list(self.containers("shop_sqlite")), [home])
+        self.assert_has(self.with_later_writes(stored, began))
+
+    def a_failed_backup_is_an_alarm(self) -> None:
+        def alarms() -> set[tuple[str, str]]:
+            return {(each["alarm"], each["state"]) for each in self.swarm.control("/evaluate-alarms?0")}
+
+        self.assertNotIn(("lab-degraded", "ALARM"), alarms())
+        kept = self.backups()
+        listed = self.aws("s3", "ls", "--recursive", f"s3://{BUCKET}/restic/shop/").split()
+        (key,) = (each for each in listed if "/keys/" in each)
+        self.aws("s3", "rm", f"s3://{BUCKET}/{key}")
+        self.deploy_with_schedule("* * * * *")
+        problem = until("status warns", lambda: self.problems().get("backup_failed"), 180)
+        self.assertEqual(problem["severity"], "warning")
+        until("the alarm fires", lambda: ("lab-degraded", "ALARM") in alarms(), 900)
+        self.assertEqual(self.backups(), kept)
 
 
 class LostRegion(BackupCase):

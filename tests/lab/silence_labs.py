@@ -38,9 +38,6 @@ class Silence(DataCase):
         self.deploy("shop", services, volumes={name: {} for name in WRITERS}, networks={"inner": {"internal": True}})
         self.until_held("shop_plain")
 
-    def folder_of(self, node: str) -> pathlib.Path:
-        return self.swarm.directory / "nodes" / self.swarm.all_nodes()[node]["id"]
-
     @contextlib.contextmanager
     def cut(self, node: str) -> Iterator[None]:
         self.swarm.run("cut", node)
@@ -50,7 +47,7 @@ class Silence(DataCase):
     @contextlib.contextmanager
     def frozen(self, node: str) -> Iterator[None]:
         """Stops the node's dockerd. Its containers go on."""
-        (dockerd,) = swarm.processes_with("cmdline", f"\0--data-root={self.folder_of(node)}/")
+        dockerd = self.swarm.process(node)
         os.kill(dockerd, signal.SIGSTOP)
         try:
             yield
@@ -83,7 +80,7 @@ class Silence(DataCase):
 
     def logs(self) -> dict[str, list[str]]:
         """Returns the log in each volume, from the worker's disk."""
-        volumes = self.folder_of("worker-1") / "disk/var/lib/docker/volumes"
+        volumes = self.swarm.folder_of("worker-1") / "disk/var/lib/docker/volumes"
         return {name: (volumes / f"shop_{name}/_data/log").read_text().split() for name in WRITERS}
 
     def wanted(self) -> dict[str, str]:

@@ -10,8 +10,8 @@ namespace terrace::cluster {
 struct Effects {
   Plans plans;
   std::vector<Node> terminated = {};  // by the operation itself, as in a roll
-  bool moves_volumes =
-      false;  // the operation first takes them off those nodes, and chooses the nodes of a smaller group
+  // The operation first takes the volumes off those nodes, and chooses the nodes of a smaller group.
+  bool moves_volumes = false;
 };
 
 // A group that keeps the nodes with the most volumes.

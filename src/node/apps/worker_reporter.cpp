@@ -5,12 +5,12 @@
 #include "base/json_fields.h"
 #include "node/apps/announcement.h"
 #include "node/runtime/background_task.h"
+#include "node/apps/tasks/service_labels.h"
 
 namespace terrace::node {
 
 namespace {
 
-constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";
 constexpr Duration kVolumeSizeInterval = std::chrono::minutes(1);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key

@@ -37,10 +37,7 @@ bool DataView::is_deployed(const std::string& app) const {
 }
 
 bool DataView::is_settled(const std::string& app) const {
-  if (!records.contains(app)) return true;
-  // A new swarm lacks the services until they are deployed again.
-  const AppPhase phase = records.at(app).phase;
-  return phase == AppPhase::kFailed || (has_ended(phase) && !services_of(app).empty());
+  return !records.contains(app) || terrace::is_settled(records.at(app).phase, !services_of(app).empty());
 }
 
 bool DataView::has_database(const std::string& app) const {

@@ -8,6 +8,7 @@
 #include "node/apps/tasks/logs.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/runtime/background_task.h"
+#include "node/apps/tasks/service_labels.h"
 
 namespace terrace::node {
 
@@ -75,7 +76,7 @@ Task<Result<bool>> WriterPause::reconcile() {
   if (asking.empty() && !may_have_paused_) co_return !backups->empty();
 
   may_have_paused_ = true;
-  path = docker_path("/containers/json", {{"label", {"com.docker.swarm.task.id"}}});
+  path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   for (const nlohmann::json& task : *tasks) {

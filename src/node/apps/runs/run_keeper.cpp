@@ -86,9 +86,7 @@ RunView RunKeeper::view(const DataRuns& data) const {
     for (const ServiceView& each : parts_.observed.services(name)) {
       if (each.version == app.version) app.services[each.name] = {each.schedule, whole_seconds(each.timeout)};
     }
-    // A new swarm lacks the services until they are deployed again.
-    app.is_settled =
-        has_ended(record.phase) && !held.contains(name) && (!app.services.empty() || record.phase == AppPhase::kFailed);
+    app.is_settled = is_settled(record.phase, !app.services.empty()) && !held.contains(name);
     app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version;
     if (record.stage == AppStage::kMigrations) app.migrations = record.migrations;
   }
