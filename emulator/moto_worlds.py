@@ -21,7 +21,7 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
 
-from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, public_addresses, shared_network, strict, terminations, tuning
+from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
 from .account import Account
 from .controls import Controls
 from .request import Request
@@ -57,7 +57,8 @@ class World(ThreadedWSGIServer):
             own = request.service == "?" and self.own.get(environ["PATH_INFO"])  # a signed request means a bucket
             if own:
                 start_response("200 OK", [("Content-Type", "application/json")])
-                answer = [json.dumps(own(request.body.decode() or urllib.parse.unquote(environ["QUERY_STRING"]))).encode()]
+                result = own(request.body.decode() or urllib.parse.unquote(environ["QUERY_STRING"]))
+                answer = [result if isinstance(result, bytes) else json.dumps(result).encode()]
             else:
                 answer = list(self.moto(environ, start_response, request))
                 self.controls.nodes.after(request)
@@ -186,6 +187,7 @@ def main():
     moto_more.end_with_groups()
     moto_more.keep_subnet_groups()
     moto_more.separate_restored_databases()
+    moto_updates.install()
     moto_certificates.keep_server_certificates()
     moto_certificates.keep_instance_protocols()
     moto_certificates.validate_by_records()

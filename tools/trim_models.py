@@ -33,8 +33,8 @@ OPERATIONS = {
     "ec2": """
         CreateDefaultVpc CreateKeyPair DeleteLaunchTemplateVersions DeleteNetworkInterface DescribeAccountAttributes
         DescribeAddressesAttribute DescribeInstanceStatus DescribeInstanceTypeOfferings DescribeManagedPrefixLists
-        DescribeTags DescribeVpcClassicLink DetachNetworkInterface GetConsoleOutput GetIpamPoolAllocations
-        ModifyAddressAttribute RebootInstances ResetAddressAttribute
+        DescribeTags DescribeVpcClassicLink DetachNetworkInterface GetConsoleOutput GetEbsDefaultKmsKeyId
+        GetIpamPoolAllocations ModifyAddressAttribute RebootInstances ResetAddressAttribute
     """,
     "ecr": """
         GetAuthorizationToken

@@ -172,8 +172,13 @@ struct Client::Impl {
     return std::nullopt;
   }
 
-  // A bucket with Object Lock takes no object without a sum.
+  // A bucket with Object Lock takes no object without a sum. Older stores know only MD5 for DeleteObjects.
   void add_sum(Call& call) {
+    if (call.model->is_s3 && call.operation->name == "DeleteObjects") {
+      std::erase_if(call.wire.headers,
+                    [](const auto& header) { return header.first.find("checksum") != std::string::npos; });
+      call.wire.headers.emplace_back("Content-MD5", base64_encode(md5(call.wire.body)));
+    }
     if (!call.model->is_s3 || (call.operation->name != "PutObject" && call.operation->name != "UploadPart")) return;
     Headers& headers = call.wire.headers;
     const bool has_sum = std::any_of(headers.begin(), headers.end(), [](const auto& header) {

@@ -45,6 +45,7 @@ struct ClientConfig {
   // and a profile's services section name them; after `endpoints`, before endpoint_url.
   std::map<std::string, std::string, std::less<>> endpoints_by_id;
   std::string endpoint_url;
+  std::string ca_bundle;  // AWS_CA_BUNDLE, or ca_bundle in the profile
   bool use_fips = false;
   bool use_dual_stack = false;
   bool s3_use_path_style = false;

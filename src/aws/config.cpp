@@ -79,6 +79,7 @@ Result<ClientConfig, std::string> resolve_config(const ConfigSettings& settings,
   config.region = settings.region;
   if (config.region.empty()) config.region = sources.text({"AWS_REGION", "AWS_DEFAULT_REGION"}, "region");
   config.endpoints = settings.endpoints;
+  config.ca_bundle = sources.text({"AWS_CA_BUNDLE"}, "ca_bundle");
   if (!sources.flag("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls")) {
     bool environment_has_all = environment_value(environment, "AWS_ENDPOINT_URL") != nullptr;
     take_service_endpoints(sources, environment_has_all, config);

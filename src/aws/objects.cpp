@@ -22,6 +22,15 @@ Json request(std::string bucket, std::string key, Json more = Json::object()) {
   return more;
 }
 
+Task<Status<ApiError>> delete_one_by_one(S3Caller s3, std::string bucket, std::vector<std::string> keys) {
+  for (const std::string& key : keys) {
+    Json params = request(bucket, key);
+    const ApiResult done = co_await call_s3(s3, "DeleteObject", std::move(params));
+    if (!done && done.error().code != "NoSuchKey") co_return Failure<ApiError>{done.error()};
+  }
+  co_return Status<ApiError>{};
+}
+
 }  // namespace
 
 Task<ApiResult> call_s3(S3Caller s3, std::string operation, Json params, bool every_page) {
@@ -87,6 +96,7 @@ Task<Result<std::optional<std::string>, ApiError>> write_secret_object(S3Caller 
 }
 
 Task<Status<ApiError>> delete_objects(S3Caller s3, std::string bucket, std::vector<std::string> keys) {
+  if (keys.size() == 1) co_return co_await delete_one_by_one(s3, bucket, keys);
   constexpr std::size_t kAtOnce = 1000;
   for (std::size_t at = 0; at < keys.size(); at += kAtOnce) {
     Json objects = Json::array();
@@ -96,6 +106,9 @@ Task<Status<ApiError>> delete_objects(S3Caller s3, std::string bucket, std::vect
     params["Bucket"] = bucket;
     params["Delete"] = Json::object({{"Objects", std::move(objects)}, {"Quiet", true}});
     ApiResult done = co_await call_s3(s3, "DeleteObjects", std::move(params));
+    // Some stores lack this operation.
+    if (!done && (done.error().status == 400 || done.error().status == 405 || done.error().status == 501))
+      co_return co_await delete_one_by_one(s3, bucket, keys);
     if (!done) co_return Failure<ApiError>{done.error()};
     const Json errors = done->value("Errors", Json::array());
     if (errors.empty()) continue;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/json_fields.h"
+#include "base/text.h"
 
 namespace terrace::aws {
 
@@ -31,6 +32,12 @@ Json set_of(const Json& value, bool principals) {
 // A statement in one of the forms that mean the same.
 Json plain(Json statement) {
   if (!statement.is_object()) return statement;
+  for (const char* name : {"Action", "NotAction"}) {
+    if (!statement.contains(name)) continue;
+    for (Json& action : statement[name]) {  // also a single one
+      if (action.is_string()) action = ascii_lower(action.get<std::string>());
+    }
+  }
   for (const char* name : {"Action", "NotAction", "Resource", "NotResource"}) {
     if (statement.contains(name)) statement[name] = set_of(statement[name], false);
   }
@@ -70,7 +77,29 @@ Json document(const std::string& text) {
   return policy.is_array() && policy.empty() ? Json::object() : policy;
 }
 
+// `text` is valid JSON.
+bool repeats_a_key(const std::string& text) {
+  std::vector<std::set<std::string>> open;
+  bool repeats = false;
+  const Json parsed = Json::parse(text, [&](int, Json::parse_event_t event, const Json& value) {
+    if (event == Json::parse_event_t::object_start) open.emplace_back();
+    if (event == Json::parse_event_t::object_end) open.pop_back();
+    if (event == Json::parse_event_t::key && !open.back().insert(value.get<std::string>()).second) repeats = true;
+    return true;
+  });
+  return repeats;
+}
+
 }  // namespace
+
+std::string policy_to_send(const std::string& text) {
+  Json policy = checked_json(text);
+  if (!policy.is_object() || repeats_a_key(text)) return text;
+  if (!policy.contains("Version") || policy.size() == 1) return json_text(policy);
+  const std::string version = json_text(policy["Version"]);
+  policy.erase("Version");
+  return "{\"Version\":" + version + "," + json_text(policy).substr(1);
+}
 
 bool same_policy(const std::string& a, const std::string& b) {
   if (a == b) return true;

@@ -26,4 +26,8 @@ Result<PolicyDocument, std::string> write_policy_document(const nlohmann::json& 
 // are compared as JSON, and else as text.
 bool same_policy(const std::string& a, const std::string& b);
 
+// Returns the policy on one line, as hashicorp/aws sends it. Version comes first, or IAM may fail to parse it. A text
+// that is no object, or that repeats a key, stays as it is.
+std::string policy_to_send(const std::string& text);
+
 }  // namespace terrace::aws

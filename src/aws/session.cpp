@@ -47,9 +47,14 @@ Task<Result<std::unique_ptr<Session>, std::string>> Session::open(const SessionE
   keys.sts_endpoint = custom_endpoint(*config, "sts", "sts");
   keys.use_fips = config->use_fips;
   keys.use_dual_stack = config->use_dual_stack;
-  if (const std::string& file = settings.connections.ca_bundle; !file.empty()) {
-    auto bundle = effects.files.read(file);
-    if (!bundle.ok()) co_return Failure("custom_ca_bundle: " + bundle.error().message);
+  std::string& ca_file = settings.connections.ca_bundle;
+  const std::string ca_setting = ca_file.empty() ? "AWS_CA_BUNDLE (or ca_bundle in the profile)" : "custom_ca_bundle";
+  if (ca_file.empty()) ca_file = config->ca_bundle;
+  if (const std::string* home = environment_value(environment, "HOME"); home != nullptr && ca_file.starts_with("~/"))
+    ca_file.replace(0, 1, *home);
+  if (!ca_file.empty()) {
+    auto bundle = effects.files.read(ca_file);
+    if (!bundle.ok()) co_return Failure(ca_setting + ": " + bundle.error().message);
   }
   std::unique_ptr<Session> session(new Session());
   session->connections_ = std::make_unique<Connections>(effects.network, std::move(settings.connections));

@@ -155,7 +155,7 @@ Task<Status<std::string>> HttpEndpoint::upload(std::string text) {
   const std::string version = state_version(text);
   Task<Result<HttpResponse, std::string>> sending = send(std::move(target), text);
   Result<HttpResponse, std::string> response = co_await sending;
-  if (!response || response->status / 100 != 2) {
+  if (!response || (response->status != 200 && response->status != 201 && response->status != 204)) {
     // The server may have stored an attempt whose response was lost.
     Result<std::optional<std::string>, std::string> stored = co_await get();
     if (!stored) own_versions_.insert(version);

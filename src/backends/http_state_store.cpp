@@ -75,7 +75,10 @@ Task<Result<std::optional<state::LockInfo>, std::string>> HttpStateStore::take(s
   std::optional<state::LockInfo> holder;
   if (response->status == 409 || response->status == 423)
     holder = state::parse_lock_info(response->body);
-  else if (response->status / 100 != 2)
+  else if (response->status / 100 == 2 && response->status != 200)
+    co_return Failure<std::string>{HttpEndpoint::unexpected(target, response->status) +
+                                   ". Only 200 grants a lock. A server that only stores the request can't lock"};
+  else if (response->status != 200)
     co_return Failure<std::string>{HttpEndpoint::unexpected(target, response->status)};
   if (holder && holder->id == mine.id) holder.reset();  // the response to an earlier attempt was lost
   co_return holder;
@@ -87,7 +90,8 @@ Task<Status<std::string>> HttpStateStore::release(state::LockInfo lock) {
   Task<Result<HttpResponse, std::string>> sending = endpoint_->send(target, state::lock_info_json(lock));
   Result<HttpResponse, std::string> response = co_await sending;
   if (!response) co_return Failure<std::string>{response.error()};
-  if (response->status / 100 != 2) co_return Failure<std::string>{HttpEndpoint::unexpected(target, response->status)};
+  if (response->status != 200 && response->status != 204)
+    co_return Failure<std::string>{HttpEndpoint::unexpected(target, response->status)};
   co_return Status<std::string>{};
 }
 

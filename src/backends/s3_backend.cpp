@@ -1,6 +1,6 @@
 #include "backends/s3_backend.h"
 
-#include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -131,63 +131,102 @@ Json provider_config(const Json& settings) {
   return config;
 }
 
-// The key of a workspace's state.
-std::string key_of(const Json& settings, const std::string& workspace) {
+// The key of a workspace's state in older releases, which did not resolve "." and "..".
+std::string untidy_key_of(const Json& settings, const std::string& workspace) {
   if (workspace == state::kDefaultWorkspace) return text_in(settings, "key");
   return prefix_of(settings) + workspace + "/" + text_in(settings, "key");
 }
 
-// The names of the workspaces whose states or journals are among `keys`.
-std::vector<std::string> workspaces_of(const std::vector<std::string>& keys, const std::string& prefix,
-                                       const std::string& key) {
-  std::vector<std::string> names;
-  const std::string ending = "/" + key;
-  for (const std::string& listed : keys) {
+// The key of a workspace's state, as Terraform computes it.
+std::string key_of(const Json& settings, const std::string& workspace) {
+  const std::string key = untidy_key_of(settings, workspace);
+  return workspace == state::kDefaultWorkspace ? key : clean_path(key);
+}
+
+// Stands for the workspace's name in a key.
+constexpr const char* kAnyWorkspace = "\x01";
+
+// Lists the workspaces that have a state or a journal at a key of this pattern.
+Task<Result<std::set<std::string>, aws::ApiError>> list_workspaces(S3Place place, std::string pattern) {
+  std::set<std::string> names;
+  const std::size_t at = pattern.find(kAnyWorkspace);
+  if (at == std::string::npos) co_return names;
+  const std::string prefix = pattern.substr(0, at), ending = pattern.substr(at + 1);
+  const Result<std::vector<std::string>, aws::ApiError> keys =
+      co_await aws::list_objects(*place.aws, place.bucket, prefix);
+  if (!keys) co_return Failure{keys.error()};
+  for (const std::string& listed : *keys) {
     const std::size_t journal = listed.rfind(ending + ".journal/");
     const std::string each = journal == std::string::npos ? listed : listed.substr(0, journal + ending.size());
     if (!each.starts_with(prefix) || !each.ends_with(ending) || each.size() <= prefix.size() + ending.size()) continue;
     std::string name = each.substr(prefix.size(), each.size() - prefix.size() - ending.size());
-    if (name.find('/') == std::string::npos) names.push_back(std::move(name));
+    if (name.find('/') == std::string::npos) names.insert(std::move(name));
   }
-  return names;
+  co_return names;
+}
+
+Diagnostics listing_error(const S3Place& place, const aws::ApiError& error) {
+  Diagnostics diagnostics;
+  diagnostics.error("Failed to list the workspaces", fmt::format("s3://{}: {}", place.bucket, aws::with_advice(error)));
+  return diagnostics;
+}
+
+// Returns the workspaces that an older release has begun at an untidy key. They stay there, with their locks and
+// journals.
+Task<Checked<std::set<std::string>>> untidy_workspaces(S3Place place, Json settings) {
+  Checked<std::set<std::string>> found;
+  const std::string pattern = untidy_key_of(settings, kAnyWorkspace);
+  if (pattern == key_of(settings, kAnyWorkspace)) co_return found;
+  Result<std::set<std::string>, aws::ApiError> names = co_await list_workspaces(place, pattern);
+  if (names) found.value = *std::move(names);
+  // Credentials for the default workspace need no list.
+  if (!names && names.error().code != "AccessDenied") found.diagnostics = listing_error(place, names.error());
+  for (const std::string& name : found.value) {
+    found.diagnostics.warning(
+        "Terraform does not find the state of the workspace " + name,
+        fmt::format("terrace uses s3://{0}/{1}, and Terraform s3://{0}/{2}. To share the state, move it to Terraform's "
+                    "key. If that key has a state too, compare the two first.",
+                    place.bucket, untidy_key_of(settings, name), key_of(settings, name)));
+  }
+  co_return found;
 }
 
 class S3Backend final : public state::Backend {
  public:
   // `place` is that of the default workspace.
-  S3Backend(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place, Json settings)
+  S3Backend(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place, Json settings,
+            std::set<std::string> untidy)
       : loop_(loop),
         random_(random),
         identity_(std::move(identity)),
         lock_id_(std::move(lock_id)),
         place_(std::move(place)),
-        settings_(std::move(settings)) {}
+        settings_(std::move(settings)),
+        untidy_(std::move(untidy)) {}
 
   std::unique_ptr<state::StateStore> store(const std::string& workspace) override {
     S3Place place = place_;
-    place.key = key_of(settings_, workspace);
+    place.key = untidy_.contains(workspace) ? untidy_key_of(settings_, workspace) : key_of(settings_, workspace);
     if (workspace != state::kDefaultWorkspace && prefix_of(settings_).empty())
-      place.former_key = kUsualPrefix + place.key;
+      place.former_key = kUsualPrefix + untidy_key_of(settings_, workspace);
     return std::make_unique<S3StateStore>(loop_, random_, identity_, lock_id_, std::move(place));
   }
 
   Task<Checked<std::vector<std::string>>> workspaces() override {
     Checked<std::vector<std::string>> found;
-    found.value = {state::kDefaultWorkspace};
-    const std::string prefix = prefix_of(settings_);
-    Result<std::vector<std::string>, aws::ApiError> keys =
-        co_await aws::list_objects(*place_.aws, place_.bucket, prefix);
-    if (!keys) {
-      found.diagnostics.error("Failed to list the workspaces",
-                              fmt::format("s3://{}: {}", place_.bucket, aws::with_advice(keys.error())));
-      co_return found;
+    std::set<std::string> names = untidy_;
+    names.insert(state::kDefaultWorkspace);
+    std::vector<std::string> patterns = {key_of(settings_, kAnyWorkspace)};
+    // Older releases kept them there even without a prefix.
+    if (prefix_of(settings_).empty()) patterns.push_back(kUsualPrefix + untidy_key_of(settings_, kAnyWorkspace));
+    for (const std::string& pattern : patterns) {
+      Result<std::set<std::string>, aws::ApiError> listed = co_await list_workspaces(place_, pattern);
+      if (listed)
+        names.merge(*listed);
+      else
+        found.diagnostics = listing_error(place_, listed.error());
     }
-    for (std::string& name : workspaces_of(*keys, prefix, place_.key)) found.value.push_back(std::move(name));
-    if (prefix.empty()) {  // older releases kept them there all the same
-      for (std::string& name : workspaces_of(*keys, kUsualPrefix, place_.key)) found.value.push_back(std::move(name));
-    }
-    std::sort(found.value.begin(), found.value.end());
-    found.value.erase(std::unique(found.value.begin(), found.value.end()), found.value.end());
+    found.value.assign(names.begin(), names.end());
     co_return found;
   }
 
@@ -204,6 +243,7 @@ class S3Backend final : public state::Backend {
   std::string lock_id_;
   S3Place place_;
   Json settings_;
+  std::set<std::string> untidy_;
 };
 
 class S3BackendType final : public state::BackendType {
@@ -244,7 +284,11 @@ class S3BackendType final : public state::BackendType {
     result.diagnostics.append(std::move(opened.diagnostics));
     if (result.diagnostics.has_errors()) co_return result;
     place.aws = std::move(opened.value);
-    result.value = std::make_unique<S3Backend>(loop_, random_, identity_, lock_id_, std::move(place), settings);
+    Checked<std::set<std::string>> untidy = co_await untidy_workspaces(place, settings);
+    result.diagnostics.append(std::move(untidy.diagnostics));
+    if (result.diagnostics.has_errors()) co_return result;
+    result.value = std::make_unique<S3Backend>(loop_, random_, identity_, lock_id_, std::move(place), settings,
+                                               std::move(untidy.value));
     co_return result;
   }
 

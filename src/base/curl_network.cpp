@@ -221,7 +221,7 @@ struct CurlNetwork::Impl {
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_request);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, &transfer);
     if (!options.user_agent.empty()) curl_easy_setopt(easy, CURLOPT_USERAGENT, options.user_agent.c_str());
-    if (!options.ca_bundle.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, options.ca_bundle.c_str());
+    options.cas.apply_to(easy);
     if (!request.proxy.empty()) curl_easy_setopt(easy, CURLOPT_PROXY, request.proxy.c_str());
     if (!request.no_proxy.empty()) curl_easy_setopt(easy, CURLOPT_NOPROXY, request.no_proxy.c_str());
     if (!request.unix_socket.empty()) curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
@@ -470,24 +470,6 @@ void CurlNetwork::wait(std::optional<Duration> timeout) {
 void CurlNetwork::set_wakeup(int fd, std::function<void()> on_readable) {
   impl_->wakeup_fd = fd;
   impl_->on_wakeup = std::move(on_readable);
-}
-
-bool file_exists(const std::string& path) {
-  return ::access(path.c_str(), R_OK) == 0;
-}
-
-std::string ca_bundle_from_environment(const std::function<const char*(const char*)>& look_up,
-                                       const std::function<bool(const std::string&)>& exists) {
-  for (const char* name : {"AWS_CA_BUNDLE", "CURL_CA_BUNDLE", "SSL_CERT_FILE"}) {
-    const char* value = look_up(name);
-    if (value != nullptr && *value != '\0') return value;
-  }
-  if (exists("/etc/ssl/certs/ca-certificates.crt")) return {};
-  // Fedora, openSUSE, Alpine.
-  for (const char* path : {"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
-    if (exists(path)) return path;
-  }
-  return {};
 }
 
 }  // namespace terrace

@@ -9,21 +9,15 @@
 #include "base/loop.h"
 #include "base/network.h"
 #include "base/readiness.h"
+#include "base/trusted_cas.h"
 
 namespace terrace {
 
-bool file_exists(const std::string& path);
-
 struct CurlOptions {
-  std::string ca_bundle;              // PEM file; empty means the system's certificates
+  TrustedCas cas;
   int max_connections_per_host = 64;  // more requests than that wait inside curl for a free connection
   std::string user_agent;             // where a request names none itself
 };
-
-// AWS_CA_BUNDLE, else CURL_CA_BUNDLE, else SSL_CERT_FILE, as `look_up` (getenv's shape) gives them. Else empty where
-// libcurl finds the system's certificates by itself, and their path on systems that have them elsewhere than Debian.
-std::string ca_bundle_from_environment(const std::function<const char*(const char*)>& look_up,
-                                       const std::function<bool(const std::string&)>& exists = file_exists);
 
 class CurlNetwork final : public Network, public Readiness, public Waiter {
  public:

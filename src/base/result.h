@@ -48,6 +48,7 @@ class [[nodiscard]] Result {
   T& value() & { return ok_ ? value_ : throw std::bad_optional_access(); }
   const T& value() const& { return ok_ ? value_ : throw std::bad_optional_access(); }
   T&& value() && { return std::move(value()); }
+  T value_or(T other) && { return std::move(ok_ ? value_ : other); }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
   T&& operator*() && { return std::move(value()); }

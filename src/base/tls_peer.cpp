@@ -21,6 +21,8 @@ Result<std::string, std::string> CurlTlsPeer::certificates(const std::string& ho
   curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, 30L);
   curl_easy_setopt(easy, CURLOPT_TIMEOUT, 30L);
   curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error.data());
+  const TrustedCas cas = cas_();
+  cas.apply_to(easy);
   if (!proxy.url.empty() || !proxy.from_environment) {
     curl_easy_setopt(easy, CURLOPT_PROXY, proxy.url.c_str());
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "");

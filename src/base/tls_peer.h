@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "base/trusted_cas.h"
 
 namespace terrace {
 
@@ -21,11 +22,16 @@ class TlsPeer {
                                                         const TlsProxy& proxy) = 0;
 };
 
-// Over libcurl, with the CAs of the machine.
+// Over libcurl.
 class CurlTlsPeer final : public TlsPeer {
  public:
+  explicit CurlTlsPeer(std::function<TrustedCas()> cas) : cas_(std::move(cas)) {}
+
   Result<std::string, std::string> certificates(const std::string& host, int port, bool verify,
                                                 const TlsProxy& proxy) override;
+
+ private:
+  std::function<TrustedCas()> cas_;
 };
 
 }  // namespace terrace

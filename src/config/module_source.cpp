@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/file_system.h"
 #include "base/text.h"
 #include "config/bucket_source.h"
 
@@ -46,8 +47,8 @@ std::string take_subdirectory(std::string& address) {
   if (at == std::string::npos || at >= query) return {};
   std::string subdirectory = address.substr(at + 2, query - at - 2);
   address.erase(at, query - at);
-  while (subdirectory.ends_with('/')) subdirectory.pop_back();
-  return subdirectory;
+  subdirectory = clean_path("./" + subdirectory);
+  return subdirectory == "." ? "" : subdirectory;
 }
 
 std::optional<ModuleSource> registry_source(const std::string& source) {
@@ -73,7 +74,8 @@ Result<ModuleSource, std::string> hosted_source(const std::string& source, const
   const std::vector<std::string> parts = split(rest, '/');
   if (parts.size() < 2 || parts[0].empty() || parts[1].empty())
     return Failure{fmt::format("{} URLs should be {}/username/repo.", site, host)};
-  for (std::size_t i = 2; i < parts.size(); ++i) subdirectory += (subdirectory.empty() ? "" : "/") + parts[i];
+  for (std::size_t i = parts.size(); i-- > 2;)
+    subdirectory = subdirectory.empty() ? parts[i] : join_path(parts[i], subdirectory);
   std::string repository = parts[1];
   if (!repository.ends_with(".git")) repository += ".git";
   return ModuleSource{ModuleSource::Kind::kGit, fmt::format("https://{}/{}/{}{}", host, parts[0], repository, query),
@@ -83,6 +85,7 @@ Result<ModuleSource, std::string> hosted_source(const std::string& source, const
 // "git@github.com:a/b.git" as "ssh://git@github.com/a/b.git".
 std::string with_scheme(std::string address) {
   if (address.find("://") != std::string::npos) return address;
+  if (address.starts_with('/')) return "file://" + address;
   const std::size_t colon = address.find(':');
   if (colon != std::string::npos && address.find('@') < colon) address[colon] = '/';
   return "ssh://" + address;
@@ -116,6 +119,10 @@ std::string ModuleSource::shown_package() const {
   std::string shown = with_getter(*this);
   const std::string password = password_of(package);
   if (!password.empty()) shown.replace(shown.find(":" + password + "@") + 1, password.size(), "redacted");
+  for (const char* parameter : {"?sshkey=", "&sshkey="}) {
+    const std::size_t at = shown.find(parameter), from = at + std::string_view(parameter).size();
+    if (at != std::string::npos) shown.replace(from, shown.find('&', from) - from, "redacted");
+  }
   return shown;
 }
 
@@ -131,8 +138,11 @@ Result<ModuleSource, std::string> parse_module_source(const std::string& source)
   using Kind = ModuleSource::Kind;
   if (source.starts_with("./") || source.starts_with("../")) return ModuleSource{Kind::kLocal, source, {}};
   if (std::optional<ModuleSource> registry = registry_source(source)) return *std::move(registry);
-  if (source.starts_with("github.com/")) return hosted_source(source, "github.com", "GitHub");
-  if (source.starts_with("bitbucket.org/")) return hosted_source(source, "bitbucket.org", "Bitbucket");
+  const std::string hosted = source.starts_with("git::") ? source.substr(5) : source;
+  if (hosted.starts_with("github.com/")) return hosted_source(hosted, "github.com", "GitHub");
+  if (hosted.starts_with("bitbucket.org/")) return hosted_source(hosted, "bitbucket.org", "Bitbucket");
+  if (source.starts_with("file::/") || source.starts_with("file::file:///"))
+    return parse_module_source(source.substr(6));
   if (source.starts_with("s3::")) return bucket_source(source.substr(4));
   if (!bucket_url(source).empty()) return bucket_source(source);
   ModuleSource made{Kind::kArchive, source, {}};
@@ -145,11 +155,13 @@ Result<ModuleSource, std::string> parse_module_source(const std::string& source)
           getter)};
     made.package = source.substr(forced + 2);
     if (getter == "git") made.kind = Kind::kGit;
-  } else if (source.starts_with("git@")) {
+  } else if (source.starts_with("git@") || source.starts_with("git://")) {
     made.kind = Kind::kGit;
   } else if (source.starts_with('/') || source.starts_with("file:///")) {
     made = {Kind::kFile, source.starts_with('/') ? "file://" + source : source, {}};
   }
+  if (made.kind == Kind::kGit && made.package.starts_with('.'))
+    return Failure{fmt::format("\"{}\" is a relative path. A git repository needs a URL or an absolute path.", source)};
   if (made.kind == Kind::kGit) made.package = with_scheme(made.package);
   if (made.kind == Kind::kArchive && !made.package.starts_with("https://") && !made.package.starts_with("http://"))
     return Failure{

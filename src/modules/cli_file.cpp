@@ -1,23 +1,15 @@
 #include "modules/cli_file.h"
 
+#include <fmt/format.h>
+
+#include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "hcl/json.h"
-#include "lang/evaluator.h"
+#include "base/try.h"
 
 namespace terrace::modules {
 
 namespace {
-
-// Rewrites dev_overrides as an object. The file is HCL 1, whose quoted argument names HCL 2 allows only in objects.
-std::string with_object_of_overrides(std::string text) {
-  const std::string name = "dev_overrides";
-  for (std::size_t at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
-    const std::size_t next = text.find_first_not_of(" \t\r\n", at + name.size());
-    if (next != std::string::npos && text[next] == '{') text.replace(at, next - at, name + " = ");
-  }
-  return text;
-}
 
 std::string normal_host(std::string_view host) {
   constexpr std::string_view kDefaultPort = ":443";
@@ -37,20 +29,6 @@ std::string token_of_environment(const Environment& environment, const std::stri
   return {};
 }
 
-std::string token_of_cli_file(FileSystem& files, const Environment& environment, const std::string& host) {
-  Checked<hcl::File> file = read_cli_file(files, environment);
-  if (file.value.body == nullptr || file.diagnostics.has_errors()) return {};
-  const Checked<hcl::BodyContent> content = file.value.body->partial_content({{}, {{"credentials", {"host"}}}});
-  for (const hcl::Block& block : content.value.blocks) {
-    const Checked<hcl::BodyContent> arguments = block.body->partial_content({{{"token"}}, {}});
-    const hcl::Attribute* token = arguments.value.find("token");
-    if (token == nullptr || normal_host(block.labels[0]) != host) continue;
-    const lang::Value value = lang::constant(*token->expression, file.diagnostics).value_or(lang::Value());
-    if (value.has_content() && value.type() == lang::Type::string()) return value.as_string();
-  }
-  return {};
-}
-
 std::string token_of_login(FileSystem& files, const Environment& environment, const std::string& host) {
   const Result<std::string, FileError> text = files.read(environment("HOME") + "/.terraform.d/credentials.tfrc.json");
   const nlohmann::json document = text ? checked_json(*text) : nlohmann::json();
@@ -60,27 +38,83 @@ std::string token_of_login(FileSystem& files, const Environment& environment, co
   return {};
 }
 
-}  // namespace
-
-Checked<hcl::File> read_cli_file(FileSystem& files, const Environment& environment) {
-  const std::string named = environment("TF_CLI_CONFIG_FILE");
-  const std::string path = named.empty() ? join_path(environment("HOME"), ".terraformrc") : named;
-  Result<std::string, FileError> text = files.read(path);
-  if (!text) {
-    Checked<hcl::File> none;
-    if (!named.empty() && !text.error().not_found())
-      none.diagnostics.error("Unable to open CLI configuration file", text.error().message + ".");
-    return none;
+// Returns the path of terraform-credentials-NAME, which may have a version, or an empty string.
+std::string find_credentials_helper(FileSystem& files, const Environment& environment, const std::string& name) {
+  const std::string program = "terraform-credentials-" + name;
+  std::string found;
+  for (const char* platform : {"", "/linux_amd64", "/linux_arm64"}) {
+    const std::string folder = environment("HOME") + "/.terraform.d/plugins" + platform;
+    for (const DirectoryEntry& each : files.list(folder).value_or({})) {
+      if (each.name == program || each.name.starts_with(program + "_v")) found = join_path(folder, each.name);
+    }
   }
-  const auto source = std::make_shared<SourceFile>(SourceFile{path, with_object_of_overrides(*std::move(text)), true});
-  return path.ends_with(".json") ? hcl::parse_json_file(source) : hcl::parse_file(source);
+  return found;
 }
 
-std::string token_for(FileSystem& files, const Environment& environment, const std::string& host) {
-  const std::string normal = normal_host(host);
-  std::string token = token_of_environment(environment, normal);
-  if (token.empty()) token = token_of_cli_file(files, environment, normal);
-  return token.empty() ? token_of_login(files, environment, normal) : token;
+Task<Result<std::string, std::string>> token_of_helper(Processes& processes, Command command) {
+  const std::string program = command.arguments.front();
+  std::string output, errors;
+  command.errors = &errors;
+  const std::function<void(std::string_view)> keep = [&output](std::string_view text) { output += text; };
+  const Status<std::string> done = co_await processes.run(std::move(command), keep);
+  if (!done.ok()) co_return Failure{fmt::format("{}: {}: {}", program, done.error(), trim(errors))};
+  const nlohmann::json credentials = checked_json(output);
+  if (!credentials.is_object()) co_return Failure{program + " did not print JSON"};
+  co_return text_at(credentials, "token");
+}
+
+std::vector<std::string> cli_file_paths(FileSystem& files, const Environment& environment) {
+  for (const char* variable : {"TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"}) {
+    if (!environment(variable).empty()) return {environment(variable)};
+  }
+  std::vector<std::string> paths = {join_path(environment("HOME"), ".terraformrc")};
+  const std::string folder = join_path(environment("HOME"), ".terraform.d");
+  for (const DirectoryEntry& each : files.list(folder).value_or({})) {
+    if (each.name.ends_with(".tfrc") || each.name.ends_with(".tfrc.json"))
+      paths.push_back(join_path(folder, each.name));
+  }
+  return paths;
+}
+
+}  // namespace
+
+Result<Setting, std::string> read_cli_files(FileSystem& files, const Environment& environment) {
+  Setting all;
+  for (const std::string& path : cli_file_paths(files, environment)) {
+    if (!files.exists(path)) continue;
+    Result<std::string, FileError> text = files.read(path);
+    if (!text) return Failure{text.error().message};
+    Setting file = TRY(parse_hcl1(to_utf8(*std::move(text)), path));
+    for (Setting& each : file.children) all.children.push_back(std::move(each));
+  }
+  return all;
+}
+
+const Setting* block_for_host(const Setting& settings, const std::string& type, const std::string& host) {
+  const Setting* found = nullptr;
+  for (const Setting& setting : settings.children) {
+    for (const Setting& block : setting.children) {
+      if (setting.name == type && normal_host(block.name) == normal_host(host)) found = &block;
+    }
+  }
+  return found;
+}
+
+Task<Result<std::string, std::string>> token_for(FileSystem& files, Processes& processes, Environment environment,
+                                                 Setting settings, std::string host) {
+  host = normal_host(host);
+  std::string token = token_of_environment(environment, host);
+  if (const Setting* block = block_for_host(settings, "credentials", host); block != nullptr && token.empty())
+    token = (*block)["token"].text;
+  if (token.empty()) token = token_of_login(files, environment, host);
+  if (!token.empty() || settings["credentials_helper"].children.empty()) co_return token;
+  const Setting& helper = settings["credentials_helper"].children.front();
+  Command command;
+  command.arguments = helper["args"].texts();
+  command.arguments.insert(command.arguments.begin(), find_credentials_helper(files, environment, helper.name));
+  command.arguments.insert(command.arguments.end(), {"get", host});
+  if (command.arguments.front().empty()) co_return token;  // Terraform ignores a helper that is not installed
+  co_return co_await token_of_helper(processes, std::move(command));
 }
 
 }  // namespace terrace::modules

@@ -14,6 +14,7 @@ namespace terrace::modules {
 // over `max_bytes` ends the transfer. No file is left after an error. Calls `on_progress`, if set, with the number of
 // bytes received so far.
 Task<Result<Headers, std::string>> download(Network& network, FileSystem& files, std::string url, std::string path,
-                                            uint64_t max_bytes, std::function<void(uint64_t)> on_progress = nullptr);
+                                            uint64_t max_bytes, std::function<void(uint64_t)> on_progress = nullptr,
+                                            Headers headers = {});
 
 }  // namespace terrace::modules

@@ -1,13 +1,20 @@
 #include "modules/installer.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/encoding.h"
+#include "base/text.h"
 #include "modules/archive.h"
 #include "modules/download.h"
+#include "modules/git.h"
+#include "modules/netrc.h"
+#include "modules/query.h"
 
 namespace terrace::modules {
 
@@ -22,26 +29,6 @@ constexpr uint64_t kLargestArchive = uint64_t{512} << 20;
 constexpr const char* kChecksumOfDirectory =
     "a checksum can only be given for an archive. Remove the checksum parameter";
 
-// Takes NAME out of a URL's query and gives its value.
-std::string take_parameter(std::string& url, const std::string& name) {
-  const std::size_t question = url.find('?');
-  if (question == std::string::npos) return {};
-  std::string rest, value;
-  std::string_view query = std::string_view(url).substr(question + 1);
-  while (!query.empty()) {
-    const std::size_t end = std::min(query.find('&'), query.size());
-    const std::string_view each = query.substr(0, end);
-    query.remove_prefix(std::min(end + 1, query.size()));
-    if (each.starts_with(name + "=")) {
-      if (value.empty()) value = each.substr(name.size() + 1);
-    } else {
-      rest += (rest.empty() ? "?" : "&") + std::string(each);
-    }
-  }
-  url = url.substr(0, question) + rest;
-  return value;
-}
-
 std::string without(std::string text, const std::string& secret) {
   for (std::size_t at = 0; !secret.empty() && (at = text.find(secret, at)) != std::string::npos;)
     text.replace(at, secret.size(), "redacted");
@@ -50,7 +37,7 @@ std::string without(std::string text, const std::string& secret) {
 
 // "tar.gz" of an address that ends so, or says so; empty for one that is no archive.
 std::string archive_kind(std::string& url) {
-  constexpr std::array kKinds = {"zip", "tar.gz", "tgz", "tar.bz2", "tbz2", "tar.xz", "txz", "tar"};
+  constexpr std::array kKinds = {"zip", "tar.gz", "tgz", "tar.bz2", "tar.tbz2", "tbz2", "tar.xz", "txz", "tar"};
   const std::string said = take_parameter(url, "archive");
   const std::string path = url.substr(0, url.find('?'));
   for (const char* kind : kKinds) {
@@ -61,11 +48,36 @@ std::string archive_kind(std::string& url) {
 
 // <meta name="terraform-get" content="ADDRESS"> of a page.
 std::string named_by_page(const std::string& page) {
-  const std::size_t meta = page.find("name=\"terraform-get\"");
-  const std::size_t content = meta == std::string::npos ? meta : page.find("content=\"", meta);
-  if (content == std::string::npos) return {};
-  const std::size_t from = content + std::string_view("content=\"").size();
-  return page.substr(from, page.find('"', from) - from);
+  static const RE2 kTag(R"((?i)(<meta\s[^>]*>))"), kName(R"((?i)\sname\s*=\s*["']?terraform-get\b)");
+  static const RE2 kContent(R"re((?i)\scontent\s*=\s*(?:"([^"]*)"|'([^']*)'))re");
+  re2::StringPiece rest(page);
+  for (std::string tag, first, second; RE2::FindAndConsume(&rest, kTag, &tag);) {
+    if (!RE2::PartialMatch(tag, kName) || !RE2::PartialMatch(tag, kContent, &first, &second)) continue;
+    first += second;
+    RE2::GlobalReplace(&first, "&amp;", "&");
+    return first;
+  }
+  return {};
+}
+
+// Returns the one directory in `package` that the pattern matches. "*" is for archives whose root has a folder.
+Result<std::string, std::string> find_subdirectory(FileSystem& files, const std::string& package,
+                                                   const std::string& pattern, const ModuleSource& source) {
+  std::vector<std::string> found = {clean_path(package)};
+  for (const std::string& part : split(clean_path(pattern), '/')) {
+    if (part == ".") continue;
+    for (const std::string& folder : std::exchange(found, {})) {
+      for (const DirectoryEntry& each : files.list(folder).value_or({})) {
+        if (::fnmatch(part.c_str(), each.name.c_str(), 0) == 0) found.push_back(join_path(folder, each.name));
+      }
+    }
+  }
+  if (found.size() == 1) {
+    const Result<FileInfo, FileError> info = files.info(found.front());
+    if (info && info->is_directory) return found.front();
+  }
+  return Failure{fmt::format("there is {} {} in {}", found.size() > 1 ? "more than one match of" : "no directory",
+                             pattern, source.shown_package())};
 }
 
 // Where no registry or page may send anybody.
@@ -93,37 +105,7 @@ Installer::Installer(const Effects& effects, std::string data_directory, std::fu
     : effects_(effects),
       data_directory_(std::move(data_directory)),
       say_(std::move(say)),
-      registry_(effects.network, effects.files, effects.environment) {}
-
-Task<Status<std::string>> Installer::run(std::vector<std::string> arguments) {
-  const std::string program = arguments.front();
-  std::string said;
-  Command command;
-  command.arguments = std::move(arguments);
-  const std::function<void(std::string_view)> keep = [&said](std::string_view text) { said += text; };
-  const Status<std::string> done = co_await effects_.processes.run(std::move(command), keep);
-  if (done.ok()) co_return Status<std::string>();
-  while (said.ends_with('\n')) said.pop_back();
-  co_return Failure{fmt::format("{}: {}{}{}", program, done.error(), said.empty() ? "" : ": ", said)};
-}
-
-Task<Status<std::string>> Installer::clone(std::string url, std::string into) {
-  const std::string ref = take_parameter(url, "ref");
-  const std::string depth = take_parameter(url, "depth");
-  if (ref.starts_with('-')) co_return Failure{"\"" + ref + "\" is not a valid name of a commit, branch or tag"};
-  std::vector<std::string> words = {"git", "clone", "--quiet"};
-  if (!depth.empty()) words.insert(words.end(), {"--depth", depth});
-  if (!depth.empty() && !ref.empty()) words.insert(words.end(), {"--branch", ref});
-  words.insert(words.end(), {"--", url, into});
-  Status<std::string> done = co_await run(std::move(words));
-  if (done.ok() && depth.empty() && !ref.empty()) {
-    std::vector<std::string> check_out = {"git", "-C", into, "checkout", "--quiet", ref};
-    done = co_await run(std::move(check_out));
-  }
-  if (!done.ok()) co_return done;
-  std::vector<std::string> submodules = {"git", "-C", into, "submodule", "--quiet", "update", "--init", "--recursive"};
-  co_return co_await run(std::move(submodules));
-}
+      registry_(effects.network, effects.files, effects.processes, effects.environment) {}
 
 Task<Result<Checksum, std::string>> Installer::expected_checksum(std::string parameter, std::string archive_url,
                                                                  std::string scratch) {
@@ -182,14 +164,15 @@ Task<Status<std::string>> Installer::copy_from_bucket(ModuleSource source, std::
 
 Task<Status<std::string>> Installer::take_local(ModuleSource source, std::string checksum, std::string into) {
   const bool is_archive = !archive_kind(source.package).empty();
-  const std::string path = source.package.substr(std::string_view("file://").size());
+  const std::string address = source.package.substr(0, source.package.find('?'));
+  const std::string path = percent_decode(address.substr(std::string_view("file://").size()));
   const Result<FileInfo, FileError> info = effects_.files.info(path);
   if (!info) co_return Failure{info.error().message};
   if (is_archive && !info->is_directory) co_return co_await unpack_file(source, checksum, path, into);
   if (!info->is_directory) co_return Failure{path + " is not a directory or an archive"};
   if (!checksum.empty()) co_return Failure{std::string(kChecksumOfDirectory)};
   std::vector<std::string> link = {"ln", "-s", "--", path, into};
-  co_return co_await run(std::move(link));
+  co_return co_await run_program(effects_.processes, std::move(link));
 }
 
 Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string checksum, std::string into,
@@ -197,8 +180,11 @@ Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string che
   const std::string kind = archive_kind(source.package);
   const std::string archive = into + "." + (kind.empty() ? "page" : kind);
   const uint64_t limit = kind.empty() ? kLargestPage : kLargestArchive;
+  std::string url = source.package;
+  if (kind.empty()) url += url.find('?') == std::string::npos ? "?terraform-get=1" : "&terraform-get=1";
+  const Headers login = netrc_authorization(effects_.files, effects_.environment, url);
   const Result<Headers, std::string> headers =
-      co_await download(effects_.network, effects_.files, source.package, archive, limit);
+      co_await download(effects_.network, effects_.files, url, archive, limit, nullptr, login);
   if (!headers) co_return Failure{headers.error()};
   if (kind.empty()) {
     // An address that is no archive says where the module is.
@@ -212,19 +198,34 @@ Task<Status<std::string>> Installer::unpack(ModuleSource source, std::string che
     if (addresses == kMostAddresses)
       co_return Failure{fmt::format("too many redirects: {} is address number {} that points to another one",
                                     source.shown_package(), kMostAddresses + 1)};
-    co_return co_await fetch_package(*next, into, addresses + 1);
+    co_return co_await fetch_named(*next, into, addresses + 1);
   }
   const Status<std::string> done = co_await unpack_file(source, checksum, archive, into);
   (void)effects_.files.remove(archive);
   co_return done;
 }
 
+Task<Status<std::string>> Installer::fetch_named(ModuleSource source, std::string into, int addresses) {
+  if (source.subdirectory.empty()) co_return co_await fetch_package(source, into, addresses);
+  const std::string whole = into + ".whole";
+  const std::vector<std::string> clear = {"rm", "-r", "-f", "--", whole};
+  Status<std::string> done = co_await run_program(effects_.processes, clear);
+  if (done.ok()) done = co_await fetch_package(source, whole, addresses);
+  if (!done.ok()) co_return done;
+  const Result<std::string, std::string> part = find_subdirectory(effects_.files, whole, source.subdirectory, source);
+  if (!part) co_return Failure{part.error()};
+  if (const Status<FileError> moved = effects_.files.rename(*part, into); !moved.ok())
+    co_return Failure{moved.error().message};
+  co_return co_await run_program(effects_.processes, clear);
+}
+
 Task<Status<std::string>> Installer::fetch_package(ModuleSource source, std::string into, int addresses) {
-  const std::string checksum = percent_decode(take_parameter(source.package, "checksum"));
+  const std::string checksum = take_parameter(source.package, "checksum");
   std::string url = source.package;
   if (!checksum.empty() && (source.kind == ModuleSource::Kind::kGit || archive_kind(url).empty()))
     co_return Failure{std::string(kChecksumOfDirectory)};
-  if (source.kind == ModuleSource::Kind::kGit) co_return co_await clone(source.package, into);
+  if (source.kind == ModuleSource::Kind::kGit)
+    co_return co_await clone_repository(effects_.processes, effects_.environment, source.package, into);
   if (source.kind == ModuleSource::Kind::kBucket) co_return co_await copy_from_bucket(source, checksum, into);
   if (source.kind == ModuleSource::Kind::kFile) co_return co_await take_local(source, checksum, into);
   co_return co_await unpack(source, checksum, into, addresses);
@@ -236,19 +237,19 @@ Task<Status<std::string>> Installer::replace(ModuleSource source, std::string di
   const Status<FileError> made = effects_.files.make_directories(directory_of(directory));
   if (!made.ok()) co_return Failure{made.error().message};
   std::vector<std::string> clear = {"rm", "-r", "-f", "--", part};
-  Status<std::string> done = co_await run(std::move(clear));
+  Status<std::string> done = co_await run_program(effects_.processes, std::move(clear));
   if (!done.ok()) co_return done;
   if (const auto known = fetched_.find(package); known != fetched_.end()) {
     std::vector<std::string> copy = {"cp", "-R", "--", known->second, part};
-    done = co_await run(std::move(copy));
+    done = co_await run_program(effects_.processes, std::move(copy));
   } else {
     done = co_await fetch_package(source, part);
   }
   if (!done.ok()) co_return Failure{without(done.error(), config::password_of(package))};
   clear = {"rm", "-r", "-f", "--", directory};
-  done = co_await run(std::move(clear));
+  done = co_await run_program(effects_.processes, std::move(clear));
   std::vector<std::string> move = {"mv", "--", part, directory};
-  if (done.ok()) done = co_await run(std::move(move));
+  if (done.ok()) done = co_await run_program(effects_.processes, std::move(move));
   if (done.ok()) fetched_[package] = directory;
   co_return done;
 }
@@ -277,11 +278,9 @@ Task<Result<config::InstalledModule, std::string>> Installer::fetch(config::Abse
   const std::string into = made.directory;
   const Status<std::string> done = co_await replace(source, into);
   if (!done.ok()) co_return Failure{done.error()};
-  if (!subdirectory.empty()) made.directory = clean_path(join_path(into, subdirectory));
-  const Result<FileInfo, FileError> info = effects_.files.info(made.directory);
-  const bool is_inside = made.directory == clean_path(into) || made.directory.starts_with(clean_path(into) + "/");
-  if (!is_inside || !info || !info->is_directory)
-    co_return Failure{fmt::format("there is no directory {} in {}", subdirectory, source.shown_package())};
+  const Result<std::string, std::string> found = find_subdirectory(effects_.files, into, subdirectory, source);
+  if (!found) co_return Failure{found.error()};
+  if (!subdirectory.empty()) made.directory = *found;
   say_(fmt::format("- {} in {}", module.key, made.directory));
   co_return made;
 }

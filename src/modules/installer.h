@@ -47,7 +47,8 @@ class Installer {
   // `addresses` is how many the source has led through: a page may say that the module is elsewhere.
   Task<Status<std::string>> fetch_package(config::ModuleSource source, std::string into, int addresses = 0);
   Task<Status<std::string>> replace(config::ModuleSource source, std::string directory);
-  Task<Status<std::string>> clone(std::string url, std::string into);
+  // Follows the answer of an address that is no archive.
+  Task<Status<std::string>> fetch_named(config::ModuleSource source, std::string into, int addresses);
   // `checksum` is the source's parameter of that name; empty if it has none.
   Task<Status<std::string>> unpack(config::ModuleSource source, std::string checksum, std::string into, int addresses);
   Task<Status<std::string>> copy_from_bucket(config::ModuleSource source, std::string checksum, std::string into);
@@ -59,7 +60,6 @@ class Installer {
   // Returns the checksum that the parameter gives, or that the list has which it names. `scratch` is a free path.
   Task<Result<Checksum, std::string>> expected_checksum(std::string parameter, std::string archive_url,
                                                         std::string scratch);
-  Task<Status<std::string>> run(std::vector<std::string> arguments);
   // What Terraform would have written: every call, local ones too.
   std::string list_all(const config::Configuration& configuration);
   Diagnostics record(const std::string& text);

@@ -8,7 +8,6 @@
 #include "base/json_fields.h"
 #include "base/url.h"
 #include "config/version_constraints.h"
-#include "modules/cli_file.h"
 
 namespace terrace::modules {
 
@@ -42,8 +41,9 @@ Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, H
     if (!answer.ok()) co_return Failure{answer.error().message};
     const std::string* location = find_header(answer->headers, "location");
     if (answer->status >= 300 && answer->status < 400 && location != nullptr) {
-      url = resolve_url(url, *location);
-      headers.clear();
+      const std::string next = resolve_url(url, *location);
+      if (origin_of(next) != origin_of(url)) headers.clear();
+      url = next;
       continue;
     }
     if (final_url != nullptr) *final_url = url;
@@ -57,24 +57,52 @@ Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, H
   co_return Failure{url.substr(0, url.find('?')) + " has a redirect loop"};
 }
 
-Headers Registry::authorization(const std::string& host) {
-  const std::string token = token_for(files_, environment_, host);
-  if (token.empty()) return {};
-  return {{"Authorization", "Bearer " + token}};
+Result<Setting, std::string> Registry::settings() const {
+  Result<Setting, std::string> read = read_cli_files(files_, environment_);
+  if (!read) return Failure{"the CLI configuration can't be read: " + read.error()};
+  return read;
+}
+
+Task<Result<HttpResponse, std::string>> Registry::get_as_user(std::string host, std::string url,
+                                                              std::string* final_url) {
+  if (!tokens_.contains(host)) {
+    const Result<Setting, std::string> read = settings();
+    if (!read) co_return Failure{read.error()};
+    const Result<std::string, std::string> token = co_await token_for(files_, processes_, environment_, *read, host);
+    if (!token) co_return Failure{token.error()};
+    tokens_[host] = *token;
+  }
+  Headers headers;
+  if (!tokens_[host].empty()) headers.emplace_back("Authorization", "Bearer " + tokens_[host]);
+  co_return co_await get(network_, url, std::move(headers), final_url);
+}
+
+Task<Result<std::string, std::string>> Registry::discover(std::string host, std::string name) {
+  std::string url = "https://" + host + "/.well-known/terraform.json", base;
+  const Result<Setting, std::string> read = settings();
+  if (!read) co_return Failure{read.error()};
+  if (const Setting* block = block_for_host(*read, "host", host)) {
+    base = (*block)["services"][name].text;
+    if (base.empty()) co_return Failure{fmt::format("{}: the host block has no service {}", block->place, name)};
+  } else {
+    const Result<HttpResponse, std::string> answer = co_await get_as_user(host, url, &url);
+    if (!answer) co_return Failure{answer.error()};
+    const Result<Json, std::string> services = parsed(*answer, url);
+    if (!services) co_return Failure{services.error()};
+    base = text_at(*services, name.c_str());
+  }
+  if (base.empty())
+    co_return Failure{host + (name == "modules.v1" ? " has no module registry" : " has no provider registry")};
+  base = resolve_url(url, base);
+  co_return base.ends_with('/') ? base : base + "/";
 }
 
 Task<Result<std::string, std::string>> Registry::service(std::string host, std::string name) {
-  const std::string discovery = "https://" + host + "/.well-known/terraform.json";
-  Headers headers = authorization(host);
-  std::string url;
-  const Result<HttpResponse, std::string> answer = co_await get(network_, discovery, std::move(headers), &url);
-  if (!answer) co_return Failure{answer.error()};
-  const Result<Json, std::string> services = parsed(*answer, discovery);
-  if (!services) co_return Failure{services.error()};
-  const std::string base = text_at(*services, name.c_str());
-  if (base.empty())
-    co_return Failure{host + (name == "modules.v1" ? " has no module registry" : " has no provider registry")};
-  co_return resolve_url(url, base);
+  const std::string key = host + " " + name;
+  if (services_.contains(key)) co_return services_[key];
+  Result<std::string, std::string> base = co_await discover(host, name);
+  if (base) services_[key] = *base;
+  co_return base;
 }
 
 Task<Result<std::string, std::string>> Registry::newest(std::string package, std::string constraints) {
@@ -82,8 +110,7 @@ Task<Result<std::string, std::string>> Registry::newest(std::string package, std
   const Result<std::string, std::string> base = co_await service(host, "modules.v1");
   if (!base) co_return Failure{base.error()};
   const std::string url = *base + package.substr(host.size() + 1) + "/versions";
-  Headers headers = authorization(host);
-  const Result<HttpResponse, std::string> answer = co_await get(network_, url, std::move(headers), nullptr);
+  const Result<HttpResponse, std::string> answer = co_await get_as_user(host, url, nullptr);
   if (!answer) co_return Failure{answer.error()};
   const Result<Json, std::string> document = parsed(*answer, url);
   if (!document) co_return Failure{document.error()};
@@ -116,8 +143,7 @@ Task<Result<std::string, std::string>> Registry::location(std::string package, s
   const Result<std::string, std::string> base = co_await service(host, "modules.v1");
   if (!base) co_return Failure{base.error()};
   const std::string url = fmt::format("{}{}/{}/download", *base, package.substr(host.size() + 1), version);
-  Headers headers = authorization(host);
-  const Result<HttpResponse, std::string> answer = co_await get(network_, url, std::move(headers), nullptr);
+  const Result<HttpResponse, std::string> answer = co_await get_as_user(host, url, nullptr);
   if (!answer) co_return Failure{answer.error()};
   std::string location;
   if (const std::string* header = find_header(answer->headers, "x-terraform-get")) location = *header;

@@ -4,18 +4,20 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/file_system.h"
 #include "base/network.h"
+#include "modules/cli_file.h"
 
 namespace terrace::modules {
 
 inline constexpr uint64_t kMaxDocumentBytes = uint64_t{16} << 20;
 
-// GET, following redirects. `headers` go to the first host alone. Any answer but 200 and 204 is an error. `on_body`,
+// GET, following redirects. `headers` go to the first origin alone. Any answer but 200 and 204 is an error. `on_body`,
 // where there is one, takes the body as it arrives. A body over `max_bytes` ends the transfer with an error.
 Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, Headers headers, std::string* final_url,
                                             std::function<void(std::string_view)> on_body = nullptr,
@@ -24,8 +26,8 @@ Task<Result<HttpResponse, std::string>> get(Network& network, std::string url, H
 class Registry {
  public:
   // `environment` has TF_TOKEN_HOST; `files` the CLI configuration and the credentials of `terraform login`.
-  Registry(Network& network, FileSystem& files, std::function<std::string(const std::string&)> environment)
-      : network_(network), files_(files), environment_(std::move(environment)) {}
+  Registry(Network& network, FileSystem& files, Processes& processes, Environment environment)
+      : network_(network), files_(files), processes_(processes), environment_(std::move(environment)) {}
 
   // The newest version of HOST/NAMESPACE/NAME/PROVIDER that the constraints allow.
   Task<Result<std::string, std::string>> newest(std::string package, std::string constraints);
@@ -34,12 +36,19 @@ class Registry {
 
   // The address of a host's service: "modules.v1", "providers.v1".
   Task<Result<std::string, std::string>> service(std::string host, std::string name);
-  Headers authorization(const std::string& host);
+  // Like get(), with the token of `host`.
+  Task<Result<HttpResponse, std::string>> get_as_user(std::string host, std::string url, std::string* final_url);
 
  private:
+  Result<Setting, std::string> settings() const;
+  Task<Result<std::string, std::string>> discover(std::string host, std::string name);
+
   Network& network_;
   FileSystem& files_;
-  std::function<std::string(const std::string&)> environment_;
+  Processes& processes_;
+  Environment environment_;
+  std::map<std::string, std::string> tokens_;    // by host
+  std::map<std::string, std::string> services_;  // by "HOST NAME"
 };
 
 }  // namespace terrace::modules

@@ -1,4 +1,5 @@
 #include "plan/approval.h"
+#include "lang/members.h"
 
 #include <algorithm>
 #include <map>
@@ -66,6 +67,11 @@ std::string unapproved_change(const Plan& approved, const Plan& now) {
     if (change.action == Action::kRead || (change.action == Action::kNoOp && change.details->importing_id.empty()))
       continue;
     std::string address = now.address_of(change);
+    // The first part of an approved replacement has deposed the old object.
+    const auto replaced = shown.find(address);
+    if (!change.deposed.empty() && replaced != shown.end() && is_replace(replaced->second->action) &&
+        lang::text_of(replaced->second->before, "id") == lang::text_of(change.before, "id"))
+      continue;
     const auto found = shown.find(address + change.deposed);
     if (found == shown.end() || !covers(*found->second, change)) return address;
     const std::string attribute = unapproved_attribute(*found->second, change);

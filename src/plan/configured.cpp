@@ -347,6 +347,15 @@ Repetition Configured::repetition(uint32_t resource) const {
   return Repetition::kSingle;
 }
 
+bool Configured::is_written(uint32_t resource, const std::string& name) const {
+  const config::Resource* source = sources_[resource].resource;
+  if (source == nullptr || source->body == nullptr) return false;
+  const hcl::Body& body = *source->body;
+  if (std::ranges::count(body.attribute_names(), name) + std::ranges::count(body.block_types(), name) > 0) return true;
+  return std::ranges::any_of(body.partial_content({{}, {{"dynamic", {"type"}}}}).value.blocks,
+                             [&](const hcl::Block& block) { return block.labels[0] == name; });
+}
+
 std::vector<Removal> Configured::removals() const {
   std::vector<Removal> removals;
   for (const config::ModulePath& path : graph_.paths()) {

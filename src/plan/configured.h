@@ -40,6 +40,7 @@ class Configured final : public Desired {
   const std::vector<DesiredProvider>& providers() const override { return providers_; }
   const std::vector<DesiredOutput>& outputs() const override { return outputs_; }
   Repetition repetition(uint32_t resource) const override;
+  bool is_written(uint32_t resource, const std::string& name) const override;
   Checked<std::vector<Move>> moves() const override;
   std::vector<Removal> removals() const override;
   Diagnostics check_imports() const override;

@@ -131,6 +131,8 @@ class Desired {
   virtual const std::vector<DesiredProvider>& providers() const = 0;
   virtual const std::vector<DesiredOutput>& outputs() const = 0;
   virtual Repetition repetition(uint32_t resource) const = 0;
+  // Does the resource's block have an argument or a block of this name, whatever its value?
+  virtual bool is_written(uint32_t /*resource*/, const std::string& /*name*/) const { return false; }
 
   virtual std::vector<Removal> removals() const { return {}; }
   // `import` blocks for what the configuration does not have are errors. Those that -target can leave out have an

@@ -210,6 +210,8 @@ Task<void> Planner::refresh_one(uint32_t unit, StoredResource& stored, Place pla
     if (observer_) observer_->refresh_started(address, id);
     schema::ReadRequest request{place.address.type, found.value, found.object->private_data};
     if (found.object->identity_schema_version == type->identity_version) request.identity = found.object->identity;
+    if (units_[unit].in_config)
+      request.is_written = [this, unit](const std::string& name) { return desired_.is_written(unit, name); };
     Task<schema::ReadResponse> reading = provider->read_resource(request);
     schema::ReadResponse response = co_await reading;
     bool wrong = response.diagnostics.has_errors();

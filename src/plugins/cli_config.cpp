@@ -3,105 +3,89 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <cctype>
 
 #include "base/text.h"
 #include "diag/location.h"
-#include "lang/evaluator.h"
 
 namespace terrace::plugins {
 
 namespace {
 
-using lang::Value;
-
-std::vector<std::string> texts_of(const Value& value) {
-  std::vector<std::string> texts;
-  if (!value.is_known() || value.is_null() || !(value.type().is_tuple() || value.type().is_collection())) return texts;
-  for (const Value& each : value.elements()) {
-    if (each.is_known() && !each.is_null() && each.type() == lang::Type::string()) texts.push_back(each.as_string());
-  }
-  return texts;
-}
-
-std::string text_of(const Value& value) {
-  return value.is_known() && !value.is_null() && value.type() == lang::Type::string() ? value.as_string()
-                                                                                      : std::string();
-}
+using modules::Setting;
 
 // Expands ~ to the home directory.
 std::string expand(const std::string& path, const Environment& environment) {
   return path.starts_with("~/") ? join_path(environment("HOME"), path.substr(2)) : path;
 }
 
-class ConfigReader {
- public:
-  ConfigReader(const Environment& environment, Checked<CliConfig>& out) : environment_(environment), out_(out) {}
+// Replaces $NAME and ${NAME}.
+std::string with_variables(std::string_view text, const Environment& environment) {
+  std::string result;
+  for (std::size_t at = text.find('$'); at != std::string_view::npos; at = text.find('$')) {
+    result += text.substr(0, at);
+    text.remove_prefix(at + 1);
+    const bool has_braces = text.starts_with('{') && text.find('}') != std::string_view::npos;
+    const auto is_part = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; };
+    const std::size_t end = has_braces
+                                ? text.find('}') + 1
+                                : static_cast<std::size_t>(std::ranges::find_if_not(text, is_part) - text.begin());
+    result += end == 0 ? "$" : environment(std::string(has_braces ? text.substr(1, end - 2) : text.substr(0, end)));
+    text.remove_prefix(end);
+  }
+  return result.append(text);
+}
 
-  void file(const hcl::Body& body) {
-    const hcl::BodySchema schema = {{{"plugin_cache_dir"}}, {{"provider_installation", {}}, {"terrace", {}}}};
-    const hcl::BodyContent content = take(body, schema);
-    if (const Value cache = argument(content, "plugin_cache_dir"); !text_of(cache).empty())
-      out_.value.cache_directory = expand(text_of(cache), environment_);
-    for (const hcl::Block& block : content.blocks) {
-      if (block.type == "terrace") {
-        const hcl::BodyContent own = take(*block.body, {{{"external_providers"}}, {}});
-        for (const std::string& source : texts_of(argument(own, "external_providers")))
-          out_.value.external.push_back(full_source(source));
-      } else {
-        installation(*block.body);
-      }
+void read_installation(const Setting& installation, const Environment& environment, Checked<CliConfig>& out) {
+  using Kind = InstallMethod::Kind;
+  std::vector<InstallMethod> methods;
+  for (const Setting& block : installation.children) {
+    const auto refuse = [&](const std::string& summary, const char* detail) {
+      out.diagnostics.error(summary, fmt::format("{}\nThis is at {}.", detail, block.place));
+    };
+    if (block.name == "dev_overrides") {
+      for (const Setting& each : block.children)
+        out.value.overrides[full_source(each.name)] = expand(each.text, environment);
+      continue;
+    }
+    InstallMethod& method = methods.emplace_back();
+    for (const std::string& each : block["include"].texts()) method.include.push_back(full_source(each));
+    for (const std::string& each : block["exclude"].texts()) method.exclude.push_back(full_source(each));
+    if (block.name == "filesystem_mirror") {
+      method.kind = Kind::kFilesystemMirror;
+      method.location = expand(block["path"].text, environment);
+      if (method.location.empty()) refuse("Invalid filesystem_mirror block", "The mirror's location is missing.");
+    } else if (block.name == "network_mirror") {
+      method.kind = Kind::kNetworkMirror;
+      method.location = block["url"].text;
+      if (!method.location.starts_with("https://"))
+        refuse("Invalid network mirror", "The url of a network_mirror block must begin with https://.");
+      if (!method.location.ends_with('/')) method.location += '/';
+    } else if (block.name != "direct") {
+      refuse("Unknown installation method \"" + block.name + "\"",
+             "The methods are direct, filesystem_mirror and network_mirror.");
     }
   }
+  if (!methods.empty()) out.value.methods = std::move(methods);
+}
 
- private:
-  hcl::BodyContent take(const hcl::Body& body, const hcl::BodySchema& schema) {
-    Checked<hcl::BodyContent> content = body.partial_content(schema);
-    out_.diagnostics.append(std::move(content.diagnostics));
-    return std::move(content.value);
-  }
-
-  Value argument(const hcl::BodyContent& content, std::string_view name) {
-    const hcl::Attribute* attribute = content.find(name);
-    if (attribute == nullptr) return {};
-    return lang::constant(*attribute->expression, out_.diagnostics).value_or(Value());
-  }
-
-  void installation(const hcl::Body& body) {
-    const hcl::BodyContent content =
-        take(body, {{{"dev_overrides"}}, {{"filesystem_mirror", {}}, {"network_mirror", {}}, {"direct", {}}}});
-    if (const Value overrides = argument(content, "dev_overrides"); overrides.type().is_object()) {
-      for (std::size_t i = 0; i < overrides.length(); ++i)
-        out_.value.overrides[full_source(overrides.type().attributes()[i].name)] =
-            expand(text_of(overrides.elements()[i]), environment_);
+void read_settings(const Setting& settings, const Environment& environment, Checked<CliConfig>& out) {
+  std::string installation_place;
+  for (const Setting& setting : settings.children) {
+    if (setting.name == "plugin_cache_dir" && out.value.cache_directory.empty())
+      out.value.cache_directory = expand(with_variables(setting.text, environment), environment);
+    if (setting.name == "terrace") {
+      for (const std::string& source : setting["external_providers"].texts())
+        out.value.external.push_back(full_source(source));
     }
-    if (content.blocks.empty()) return;
-    std::vector<InstallMethod>& methods = out_.value.methods.emplace();
-    for (const hcl::Block& block : content.blocks) {
-      const hcl::BodyContent said = take(*block.body, {{{"path"}, {"url"}, {"include"}, {"exclude"}}, {}});
-      InstallMethod method;
-      for (const std::string& each : texts_of(argument(said, "include"))) method.include.push_back(full_source(each));
-      for (const std::string& each : texts_of(argument(said, "exclude"))) method.exclude.push_back(full_source(each));
-      if (block.type == "filesystem_mirror") {
-        method.kind = InstallMethod::Kind::kFilesystemMirror;
-        method.location = expand(text_of(argument(said, "path")), environment_);
-      } else if (block.type == "network_mirror") {
-        method.kind = InstallMethod::Kind::kNetworkMirror;
-        method.location = text_of(argument(said, "url"));
-        if (!method.location.starts_with("https://"))
-          out_.diagnostics.error("Invalid network mirror",
-                                 "The url of a network_mirror block must begin with https://.", block.definition_range);
-        if (!method.location.ends_with('/')) method.location += '/';
-      }
-      if (method.kind != InstallMethod::Kind::kDirect && method.location.empty())
-        out_.diagnostics.error("Invalid " + block.type + " block", "The mirror's location is missing.",
-                               block.definition_range);
-      methods.push_back(std::move(method));
-    }
+    if (setting.name != "provider_installation") continue;
+    if (!installation_place.empty())
+      out.diagnostics.error("Two provider_installation blocks",
+                            fmt::format("They are at {} and {}. Merge them.", installation_place, setting.place));
+    installation_place = setting.place;
+    read_installation(setting, environment, out);
   }
-
-  const Environment& environment_;
-  Checked<CliConfig>& out_;
-};
+}
 
 bool matches(const std::string& pattern, const std::string& source) {
   if (!pattern.ends_with("/*")) return pattern == source;
@@ -137,11 +121,10 @@ bool InstallMethod::serves(const std::string& source) const {
 
 Checked<CliConfig> read_cli_config(FileSystem& files, const Environment& environment) {
   Checked<CliConfig> config;
-  Checked<hcl::File> file = modules::read_cli_file(files, environment);
-  config.diagnostics = std::move(file.diagnostics);
-  if (file.value.body != nullptr && !config.diagnostics.has_errors())
-    ConfigReader(environment, config).file(*file.value.body);
-  config.diagnostics = with_inlined_locations(std::move(config.diagnostics));
+  if (const Result<Setting, std::string> settings = modules::read_cli_files(files, environment))
+    read_settings(*settings, environment, config);
+  else
+    config.diagnostics.error("Unable to read the CLI configuration", settings.error() + ".");
   std::string user_cache = environment("XDG_CACHE_HOME");
   if (user_cache.empty()) user_cache = join_path(environment("HOME"), ".cache");
   if (user_cache.starts_with('/')) config.value.checksum_cache = join_path(user_cache, "terrace/checksums");

@@ -40,7 +40,7 @@ std::string full_source(const std::string& written);
 // Moves the source locations of the diagnostics into their text, so that they can outlive the file.
 Diagnostics with_inlined_locations(Diagnostics diagnostics);
 
-// Reads TF_CLI_CONFIG_FILE or ~/.terraformrc, and the related environment variables.
+// Reads the files of modules::read_cli_files(), and the related environment variables.
 Checked<CliConfig> read_cli_config(FileSystem& files, const Environment& environment);
 
 }  // namespace terrace::plugins

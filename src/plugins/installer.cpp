@@ -56,7 +56,7 @@ ProviderInstaller::ProviderInstaller(const Effects& effects, std::string data_di
       data_directory_(std::move(data_directory)),
       print_(std::move(print)),
       progress_(std::move(progress)),
-      registry_(effects.network, effects.files, effects.environment) {}
+      registry_(effects.network, effects.files, effects.processes, effects.environment) {}
 
 OriginEffects ProviderInstaller::origin_effects() {
   return {effects_.files, effects_.network, effects_.processes, registry_,

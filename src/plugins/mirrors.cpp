@@ -100,10 +100,9 @@ class NetworkMirror final : public Origin {
   Task<Result<Json, std::string>> read(std::string path) {
     const std::string url = address_ + path;
     // As in Terraform, the token is for the mirror's documents and not for its archives.
-    const std::size_t host = address_.find("://") + 3;
-    Headers headers = effects_.registry.authorization(address_.substr(host, address_.find('/', host) - host));
-    const Result<HttpResponse, std::string> response =
-        co_await modules::get(effects_.network, url, std::move(headers), &url_);
+    const std::size_t from = address_.find("://") + 3;
+    const std::string host = address_.substr(from, address_.find('/', from) - from);
+    const Result<HttpResponse, std::string> response = co_await effects_.registry.get_as_user(host, url, &url_);
     if (!response) co_return Failure{response.error()};
     Json document = checked_json(response->body);
     if (!document.is_object()) co_return Failure{url + " did not return JSON"};

@@ -142,6 +142,8 @@ void Needs::add(const std::vector<TypeUse>& uses) {
 
 void Needs::add_use(const TypeUse& use, ExternalNeed& need) {
   const bool is_declaration = use.kind == TypeUse::Kind::kDeclared;
+  if (is_declaration && is_installing_ && !config_.overrides.contains(use.source))
+    need.is_declared = built_in_.schema(use.source) == nullptr;
   if (is_declaration && use.bodies.empty()) return;
   const schema::ProviderSchema* schema = built_in_.schema(use.source);
   if (schema == nullptr || config_.overrides.contains(use.source) ||

@@ -38,7 +38,8 @@ struct Pin {
 struct ExternalNeed {
   ProviderNeed provider;
   const StandIn* stand_in = nullptr;
-  bool is_whole = false;  // the provider is not built in, or the user chose the external one
+  bool is_whole = false;     // the provider is not built in, or the user chose the external one
+  bool is_declared = false;  // it is not built in, and the lock file must list it even if nothing uses it
   std::optional<Pin> pin;
   // By type, the arguments that the built-in provider lacks, as "block.name". The type of the provider block is "".
   std::map<TypeName, std::set<std::string>> arguments;
@@ -49,7 +50,7 @@ struct ExternalNeed {
   bool is_required() const { return is_whole || !provider.types.empty(); }
   // Returns true if the external provider is to serve all types, provided that it is installed.
   bool is_pinned() const { return !is_whole && pin && stand_in->differences != nullptr; }
-  bool is_wanted() const { return is_required() || is_pinned() || !arguments.empty(); }
+  bool is_wanted() const { return is_required() || is_declared || is_pinned() || !arguments.empty(); }
 };
 
 class Needs {

@@ -107,9 +107,7 @@ class RegistryOrigin final : public Origin {
     const Result<std::string, std::string> base = co_await effects_.registry.service(host, "providers.v1");
     if (!base) co_return Failure{base.error()};
     const std::string url = *base + source.substr(host.size() + 1) + path;
-    Headers headers = effects_.registry.authorization(host);
-    const Result<HttpResponse, std::string> response =
-        co_await modules::get(effects_.network, url, std::move(headers), &url_);
+    const Result<HttpResponse, std::string> response = co_await effects_.registry.get_as_user(host, url, &url_);
     if (!response) co_return Failure{response.error()};
     Json document = checked_json(response->body);
     if (!document.is_object()) co_return Failure{url + " did not return JSON"};

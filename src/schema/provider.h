@@ -68,6 +68,8 @@ struct ReadRequest {
   lang::Value current;
   std::string private_data;
   std::string identity = {};
+  // Tells whether the resource's block has an argument or a block. Empty without a configuration.
+  std::function<bool(const std::string&)> is_written = {};
 };
 
 struct ReadResponse {

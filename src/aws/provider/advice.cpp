@@ -76,6 +76,11 @@ constexpr Advice kAdvice[] = {
     // Permissions and credentials.
     {"AuthFailure", "The account may not use this image. Choose another one, or ask its owner to share it.", "*",
      "not authorized for image"},
+    {"AccessDenied",
+     "The credentials lack the permission {permission}, or a policy denies it. If the account requires a permissions "
+     "boundary for new roles, set permissions_boundary; in a cluster, in cluster.tfvars. Otherwise attach the policy "
+     "that \"terrace permissions all\" prints. Then run the same command again.",
+     "CreateRole CreateUser"},
     {"UnauthorizedOperation AccessDenied AccessDeniedException AuthorizationError* NotAuthorized* *NotAuthorizedFault",
      "The credentials lack the permission {permission}, or a policy denies it. \"terrace permissions all\" prints the "
      "minimal policy for an operator: attach it to your user or role. If it is attached already, check the "
@@ -180,6 +185,9 @@ constexpr LaunchAdvice kLaunchAdvice[] = {
      "Service Quotas, Amazon EC2."},
     {"*image id*does not exist*", kWithdrawnImage},
     {"*marketplace*", kMarketplaceImage},
+    {"*kms*key*",
+     "Encrypted disks use the account's default key for EBS: \"aws ec2 get-ebs-default-kms-key-id\" prints it. The key "
+     "must be enabled, and its policy must let the role AWSServiceRoleForAutoScaling use it and create grants."},
     {"*not enough free addresses*", "The subnet has no free address. Lower the number of nodes."},
     {"*authentication failure*",
      "This is usual for an account's first group: AWS is still creating Auto Scaling's service-linked role. Wait a "

@@ -1,4 +1,5 @@
 // Sends the requests of a resource type's hooks.
+#include "aws/policy.h"
 #include "aws/provider/backend.h"
 #include "aws/provider/settle.h"
 #include "aws/provider/table.h"
@@ -35,7 +36,20 @@ bool is_final(const Context& context, const ApiError& error) {
   return error.kind == ApiError::Kind::kNetwork || classify(error) != RetryKind::kNone;
 }
 
+void rewrite_policies(Json& params) {
+  if (!params.is_object()) return;
+  for (const char* name : {"AssumeRolePolicyDocument", "Policy", "PolicyDocument", "ResourcePolicy"}) {
+    if (params.contains(name) && params[name].is_string())
+      params[name] = policy_to_send(params[name].get<std::string>());
+  }
+  // SQS and SNS have them among their attributes.
+  if (params.contains("Attributes")) rewrite_policies(params["Attributes"]);
+  if (text_at(params, "AttributeName") == "Policy")
+    params["AttributeValue"] = policy_to_send(text_at(params, "AttributeValue"));
+}
+
 Task<ApiResult> send_for(Context& context, std::string service, std::string operation, Json params, bool every_page) {
+  rewrite_policies(params);
   Client& client = context.backend.client();
   CallOptions options;
   options.region = context.region;

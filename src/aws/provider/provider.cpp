@@ -216,6 +216,7 @@ class AwsProvider final : public schema::Provider {
     Context context = make_context(request.type, current);
     if (lacks_region(context.type, current)) fill_defaults(context.rows, current);
     context.state = std::move(current);
+    if (request.is_written) context.is_written = request.is_written;
     bool ok = co_await read_object(context);
     response.diagnostics = std::move(context.diagnostics);
     response.new_state = ok ? stored(context) : request.current;

@@ -5,8 +5,10 @@
 #include "aws/policy.h"
 #include "aws/provider/unset.h"
 #include "aws/provider/values.h"
+#include "aws/types/acm/acm.h"
 #include "aws/types/ec2/protocols.h"
 #include "base/text.h"
+#include "lang/members.h"
 #include "schema/sameness.h"
 
 namespace terrace::aws {
@@ -155,10 +157,10 @@ Value with_exact_blocks(const std::vector<Row>& rows, const Value& config, const
   return planned;
 }
 
-// Returns true if time alone causes a change, such as the early renewal of a certificate.
+// Returns true if time alone causes a change: a certificate is to be renewed early, or ACM has given it up.
 bool is_due(const Value& prior) {
-  const Value* pending = prior.find_attribute("pending_renewal");
-  return pending != nullptr && pending->has_content() && pending->as_bool();
+  if (prior.find_attribute("pending_renewal") == nullptr) return false;
+  return lang::truth_of(prior, "pending_renewal") || types::is_abandoned_certificate(to_json(prior));
 }
 
 // ---- the effects of a change ----

@@ -479,6 +479,10 @@ Json from_api(const std::vector<Row>& rows, const Json& object, const Json& curr
       state[row.name] = std::move(list);
       continue;
     }
+    // AWS leaves out a number that has been unset.
+    if (given == object.end() && row.type == "number" && row.optional && !row.computed && !row.force_new &&
+        !row.default_value && !is_unset(before))
+      state[row.name] = nullptr;
     if (given == object.end()) continue;
     Json value = adapted(row, *given);
     if (!row.computed && !row.required && !row.default_value && before.is_null() && is_unset(value)) continue;

@@ -112,6 +112,8 @@ struct Context {
   std::function<void(const std::string&)> report = {};  // shows the user a line at once; may be empty
   bool is_resumable = false;   // the hook failed, but `state` is of a sound object that the next apply can finish
   Json first_prior = nullptr;  // of an update that is repeated after a lost response; `prior` was read since
+  // In a refresh, tells whether the configuration has an argument. That is then read, even if its value is the default.
+  std::function<bool(const std::string&)> is_written = [](const std::string&) { return false; };
 
   // A call in the object's region; call_all takes every page. Except in a delete, these and describe() try again while
   // AWS does not know an object that this run has just created.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "aws/provider/unset.h"
 #include "base/json_fields.h"
 
 namespace terrace::aws::types {
@@ -36,6 +37,7 @@ void take_settings(Context& context, std::span<const Setting> settings, const Js
         break;
       case Form::kNumber:
         if (!text.empty() && !(stays_null && text == "0")) value = std::strtoll(text.c_str(), nullptr, 10);
+        if (text.empty() && !row.default_value && !is_unset(value)) value = 0;
         break;
       case Form::kFlag:
         value = text == "true";

@@ -442,12 +442,15 @@ class DataTest(unittest.TestCase):
         """)
         state = json.loads((self.directory / "terraform.tfstate").read_text())
         made = {r["type"]: r["instances"][0]["attributes"] for r in state["resources"] if r["mode"] == "managed"}
-        for kind, names in {"aws_iam_role": ("arn", "unique_id", "assume_role_policy", "create_date", "path"),
-                            "aws_iam_policy": ("arn", "policy", "policy_id", "path"),
+        for kind, names in {"aws_iam_role": ("arn", "unique_id", "create_date", "path"),
+                            "aws_iam_policy": ("arn", "policy_id", "path"),
                             "aws_kms_alias": ("arn", "target_key_arn", "target_key_id"),
                             "aws_route53_zone": ("arn", "zone_id", "name", "name_servers", "comment"),
                             "aws_secretsmanager_secret": ("arn", "name")}.items():
             self.subset({name: made[kind][name] for name in names}, found[kind + ".it"])
+        # A data source has the document as IAM returns it. A resource keeps the configuration's text.
+        for kind, name in ("aws_iam_role", "assume_role_policy"), ("aws_iam_policy", "policy"):
+            self.assertEqual(json.loads(found[kind + ".it"][name]), json.loads(made[kind][name]))
         self.subset({"arn": made["aws_kms_key"]["arn"], "enabled": True, "key_usage": "ENCRYPT_DECRYPT"}, found["aws_kms_key.it"])
         self.assertEqual(found["aws_iam_role.it"]["tags"], {"Team": "ops"})
         self.subset({"value": "seen", "insecure_value": "seen", "type": "String"}, found["aws_ssm_parameter.plain"])

@@ -340,17 +340,5 @@ TEST_F(CurlTest, SleepsOnTheLoopsTimers) {
   EXPECT_GE(clock.monotonic() - start, std::chrono::milliseconds(20));
 }
 
-TEST(CurlOptions, FindTheCertificates) {
-  auto look_up = [](const char* name) -> const char* {
-    return std::string_view(name) == "SSL_CERT_FILE" ? "/c" : nullptr;
-  };
-  EXPECT_EQ(ca_bundle_from_environment(look_up), "/c");
-  const auto nothing_set = [](const char*) -> const char* { return nullptr; };
-  const std::string debian = "/etc/ssl/certs/ca-certificates.crt", fedora = "/etc/pki/tls/certs/ca-bundle.crt";
-  EXPECT_EQ(ca_bundle_from_environment(nothing_set, [&](const std::string& path) { return path == debian; }), "");
-  EXPECT_EQ(ca_bundle_from_environment(nothing_set, [&](const std::string& path) { return path == fedora; }), fedora);
-  EXPECT_EQ(ca_bundle_from_environment(nothing_set, [](const std::string&) { return false; }), "");
-}
-
 }  // namespace
 }  // namespace terrace

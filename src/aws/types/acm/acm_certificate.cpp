@@ -5,6 +5,7 @@
 
 #include "aws/provider/table.h"
 #include "aws/timestamp.h"
+#include "aws/types/acm/acm.h"
 #include "aws/types/s3/s3.h"
 #include "base/encoding.h"
 
@@ -325,7 +326,7 @@ Json awaited_validations(const Json& names) {
 }
 
 void plan(const Json& config, const Json& prior, Json& planned, std::vector<std::string>& unknown,
-          std::vector<std::string>&) {
+          std::vector<std::string>& replace) {
   // ACM counts the domain itself among the names.
   Json& names = planned["subject_alternative_names"];
   std::string domain = text_at(planned, "domain_name");
@@ -340,6 +341,10 @@ void plan(const Json& config, const Json& prior, Json& planned, std::vector<std:
       std::erase(unknown, "domain_validation_options") > 0)
     planned["domain_validation_options"] = awaited_validations(names);
   if (!prior.is_object()) return;
+  if (is_abandoned_certificate(prior)) {
+    unknown.emplace_back("status");
+    replace.emplace_back("status");
+  }
   if (prior["certificate_body"] != planned["certificate_body"] || prior["private_key"] != planned["private_key"]) {
     for (const char* told : {"domain_name", "key_algorithm", "not_after", "not_before", "status",
                              "subject_alternative_names", "renewal_eligibility"})

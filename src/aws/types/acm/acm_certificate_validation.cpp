@@ -88,8 +88,11 @@ Task<bool> create(Context& c) {
     }
     if (status != "PENDING_VALIDATION") {
       std::string why = text_at(certificate, status == "REVOKED" ? "RevocationReason" : "FailureReason");
-      co_return c.fail("waiting for",
-                       "ACM will not issue the certificate: its status is " + status + (why.empty() ? "" : ", " + why));
+      co_return c.fail(
+          "waiting for",
+          "ACM will not issue the certificate: its status is " + status + (why.empty() ? "" : ", " + why) +
+              (why == "CAA_ERROR" ? ". A CAA record of the domain or of a parent must allow amazon.com" : "") +
+              ". The next apply requests a new certificate");
     }
     if (wait.is_over("waiting for", "ACM has not validated " + unproven(certificate))) co_return false;
     co_await wait.pause();

@@ -196,8 +196,9 @@ Task<bool> read_role(Context& c) {
   // Inline and attached policies belong to resources of their own unless the role's configuration names them.
   if (c.state["managed_policy_arns"].is_null()) c.state["managed_policy_arns"] = Json::array();
   bool ok = true;
-  if (!c.state["inline_policy"].empty()) ok = co_await read_inline_policies(c);
-  if (ok && !c.state["managed_policy_arns"].empty()) ok = co_await read_attached_policies(c);
+  if (c.is_written("inline_policy") || !c.state["inline_policy"].empty()) ok = co_await read_inline_policies(c);
+  if (ok && (c.is_written("managed_policy_arns") || !c.state["managed_policy_arns"].empty()))
+    ok = co_await read_attached_policies(c);
   co_return ok;
 }
 

@@ -74,7 +74,8 @@ Task<bool> put_inline_settings(Context& context) {
 Task<bool> read_inline_settings(Context& context) {
   std::vector<Task<bool>> parts;
   for (const InlineSetting& setting : inline_settings()) {
-    if (setting.from_response != nullptr && !is_as_in_new_bucket(setting.argument, context.state[setting.argument]))
+    if (setting.from_response == nullptr) continue;
+    if (context.is_written(setting.argument) || !is_as_in_new_bucket(setting.argument, context.state[setting.argument]))
       parts.push_back(read_inline(context, setting));
   }
   return together(context, std::move(parts));

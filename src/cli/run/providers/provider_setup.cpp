@@ -78,11 +78,14 @@ std::vector<std::string> reasons_for(const ExternalNeed& need) {
 // Returns the warning for a provider that would be used if it were installed. `why` is a clause that follows "but".
 Diagnostic not_installed_warning(const ExternalNeed& need, const std::string& why, const std::string& advice) {
   if (need.is_pinned()) return plugins::pin_warning(need, why, advice);
+  const std::string name = plugins::shown_source(need.provider.source);
   Diagnostics diagnostics;
-  diagnostics.warning("Provider is not installed",
-                      fmt::format("Some arguments need {}, but {}. A plan that sets them fails.\n\n{}",
-                                  plugins::shown_source(need.provider.source), why, advice),
-                      need.provider.range);
+  diagnostics.warning(
+      "Provider is not installed",
+      need.is_declared
+          ? fmt::format("The configuration requires {}, but {}. No resource uses it yet.\n\n{}", name, why, advice)
+          : fmt::format("Some arguments need {}, but {}. A plan that sets them fails.\n\n{}", name, why, advice),
+      need.provider.range);
   return diagnostics.items().front();
 }
 
@@ -112,6 +115,7 @@ std::vector<ExternalNeed> wanted_providers(const plugins::Needs& needs, const Ch
                                     types.empty() ? source : fmt::format("{}", fmt::join(types, ", "))),
                         need.provider.range);
     } else if (!config.value.allows_external) {
+      if (need.is_declared) continue;
       diagnostics.add(not_installed_warning(need, "TERRACE_EXTERNAL_PROVIDERS=none forbids external providers",
                                             "To install it, unset the variable."));
     } else if (setup.install.lock_readonly && !need.is_required() && !locked.contains(source)) {

@@ -56,7 +56,7 @@ struct Providers::Impl {
   std::unique_ptr<AwsAccess> own;
   AwsAccess& aws;
   cluster::StackFiles stack_files{aws.host};
-  CurlTlsPeer tls_peer;
+  CurlTlsPeer tls_peer{[this] { return trusted_cas(context.files, context.environment.look_up()); }};
   std::map<std::string, providers::Registry> registries;
   std::optional<Checked<plugins::CliConfig>> cli_config;       // read on first use
   std::map<std::string, plugins::ExternalProviders> external;  // by directory

@@ -1,0 +1,19 @@
+// Clones the repository of a module.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/processes.h"
+#include "modules/cli_file.h"
+
+namespace terrace::modules {
+
+// Runs a program. The error has its output.
+Task<Status<std::string>> run_program(Processes& processes, std::vector<std::string> arguments);
+
+// `url` may have the parameters ref, depth and sshkey.
+Task<Status<std::string>> clone_repository(Processes& processes, Environment environment, std::string url,
+                                           std::string into);
+
+}  // namespace terrace::modules
