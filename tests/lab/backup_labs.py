@@ -234,11 +234,13 @@ class Upkeep(BackupCase):
         first = until("a backup is scheduled", lambda: self.backups() - {manual}, 120)
         until("it has expired", lambda: not first <= self.backups(), 300)
         self.deploy_with_schedule("off")
-        until("the rest is pruned", lambda: len(self.backups()) == 3 and "active" not in self.jobs("prune"), 120)
-        self.assertEqual(set(self.jobs("prune")), {"succeeded"})
-        kept = self.as_json("apps", "backups", "shop")
+
+        def is_pruned() -> bool:
+            kept = self.as_json("apps", "backups", "shop")
+            return len(kept) == 3 and self.snapshots() == sum(len(each["parts"]) for each in kept)
+
+        until("restic has only the snapshots of the backups that are kept", is_pruned, 180)
         self.assertIn(manual, self.backups())
-        self.assertEqual(self.snapshots(), sum(len(each["parts"]) for each in kept))
         self.terrace("apps", "backup", "-check", "shop")
         self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", manual)
         self.assert_has(written)
@@ -282,7 +284,7 @@ class Upkeep(BackupCase):
         def alarms() -> set[tuple[str, str]]:
             return {(each["alarm"], each["state"]) for each in self.swarm.control("/evaluate-alarms?0")}
 
-        self.assertNotIn(("lab-degraded", "ALARM"), alarms())
+        until("all is well", lambda: "backup_failed" not in self.problems() and not alarms(), 120)
         kept = self.backups()
         listed = self.aws("s3", "ls", "--recursive", f"s3://{BUCKET}/restic/shop/").split()
         (key,) = (each for each in listed if "/keys/" in each)

@@ -225,5 +225,25 @@ TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
   EXPECT_FALSE(after.at(0).awaits_restore);
 }
 
+TEST(DataJobs, AMovedServiceHasStartedOnlyIfItKeepsRunning) {
+  DataWorld world(1);
+  DataJob job{"1", {DataJobKind::kMove, "shop", world.now}, false};
+  job.steps = {{kStart, "i-a", {"shop_data"}}};
+  job.awaited = {"db"};
+  job.since = world.now;
+  ServiceView service;
+  service.name = "db";
+  service.desired = service.running = 1;
+  service.started = std::chrono::seconds(world.now);
+  for (const int64_t age : {0, 9, 10}) {
+    world.now = job.since + age;
+    EXPECT_EQ(*have_started(world.view(), job, {service}), age == 10);
+  }
+  world.now += 60;
+  service.running = 0;
+  service.why = "exit 1";
+  EXPECT_FALSE(have_started(world.view(), job, {service}).ok());
+}
+
 }  // namespace data_jobs_test
 }  // namespace terrace::node

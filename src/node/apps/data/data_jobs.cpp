@@ -32,6 +32,7 @@ constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
 constexpr int64_t kHandoverTimeoutSeconds = 1800;  // of a copy for which the services of a move are stopped
 constexpr int64_t kRestartTimeoutSeconds = 600;
 constexpr int64_t kRestartGraceSeconds = 60;  // for a service that reports an error
+constexpr int64_t kSteadySeconds = 10;        // a task that crashes also runs for a moment
 constexpr size_t kNodesPerAutomaticJob = 4;
 
 bool is_move(const DataJob& job) {
@@ -325,9 +326,11 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
   if (!overlap(view.volumes_of(job.request.app)[instance], job.step().volumes)) return Failure{instance + " is gone"};
   const int64_t waited = view.now - job.since;
   for (const ServiceView& each : services) {
-    if (!job.awaited.contains(each.name) || (each.desired > 0 && each.running >= each.desired)) continue;
+    const bool runs = each.desired > 0 && each.running >= each.desired;
+    if (!job.awaited.contains(each.name) || (runs && view.now - whole_seconds(each.started) >= kSteadySeconds))
+      continue;
     // Only the node can tell what was written there.
-    if (!view.is_ready(instance) || waited < (each.why.empty() ? kRestartTimeoutSeconds : kRestartGraceSeconds))
+    if (!view.is_ready(instance) || waited < (runs || each.why.empty() ? kRestartTimeoutSeconds : kRestartGraceSeconds))
       return false;
     return Failure{
         fmt::format("{} does not start on {}{}{}", each.name, instance, each.why.empty() ? "" : ": ", each.why)};

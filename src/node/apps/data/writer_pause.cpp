@@ -6,9 +6,9 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "node/apps/tasks/logs.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/runtime/background_task.h"
-#include "node/apps/tasks/service_labels.h"
 
 namespace terrace::node {
 

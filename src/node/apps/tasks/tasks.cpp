@@ -284,7 +284,8 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) {
     if (!is_lock(service, port)) view.ports.push_back(ports_text(port));
   }
-  for (const std::string& entry : split(text_at(labels, compose::kHttpsLabel), ',')) {
+  const std::string redirects = labels.contains(compose::kHttpsLabel) ? text_at(labels, compose::kRedirectLabel) : "";
+  for (const std::string& entry : split(text_at(labels, compose::kHttpsLabel) + "," + redirects, ',')) {
     if (!entry.empty()) view.hosts.push_back(entry.substr(0, entry.find(':')));
   }
   view.version = text_at(labels, kVersionLabel);
