@@ -12,6 +12,7 @@ from typing import Any
 from .lab_certificates import Authority
 
 TIMEOUT = 60
+MOTO_NAMES = "*.aaaaaaaaaa.us-west-2.rds.amazonaws.com"
 
 
 def postgres_programs() -> pathlib.Path:
@@ -32,7 +33,7 @@ class PostgresServer:
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="postgres-", dir=parent))
         self.owner = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root
         key = self.folder / "server.pem"
-        key.write_bytes(Authority(self.folder / "ca.pem").issue(["postgres"]))
+        key.write_bytes(Authority(self.folder / "ca.pem").issue([address, MOTO_NAMES]))
         key.chmod(0o600)
         if self.owner:
             shutil.chown(self.folder, self.owner)
@@ -67,6 +68,9 @@ class PostgresServer:
         self.stop()
         shutil.rmtree(self.folder)
 
+    def roots(self) -> bytes:
+        return (self.folder / "ca.pem").read_bytes()
+
     def log(self) -> str:
         return (self.folder / "log").read_text()
 
@@ -90,4 +94,5 @@ class PostgresServer:
 
     def query(self, url: str, sql: str = "SELECT 1") -> subprocess.CompletedProcess[str]:
         """Connects as an application does, but to this server, whatever the URL's host is."""
+        url = url.replace("/etc/terrace/rds-ca.pem", str(self.folder / "ca.pem"))
         return self.psql(url, sql, PGHOSTADDR=self.address)

@@ -14,18 +14,26 @@ namespace {
 constexpr size_t kMaxHostLength = 253;
 constexpr size_t kMaxHostsOfAService = 100;
 constexpr int kMaxPort = 65535;
+constexpr size_t kMaxPathLength = 100;
+constexpr const char* kHostRule =
+    "A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard";
 
 Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
-  static const RE2 kHostAndPort(R"(([^:]*?)\.? *: *(\d{1,5}))");
+  static const RE2 kHostAndPort(R"(([^:/]*?)\.?((?:/[^:]*?)??)/? *: *(\d{1,5}))");
   PublicHost host;
-  if (entry.find('/') != std::string_view::npos)
-    return Failure{std::string("The value must not have a scheme or a path")};
-  if (!RE2::FullMatch(ascii_lower(entry), kHostAndPort, &host.name, &host.port))
-    return Failure{std::string("Each host needs the port that the container listens on")};
+  std::string path;
+  if (entry.find("://") != std::string_view::npos) return Failure{std::string("The value must not have a scheme")};
+  if (!RE2::FullMatch(std::string(entry), kHostAndPort, &host.name, &path, &host.port))
+    return Failure{std::string("Each entry must end with the port that the container listens on")};
+  host.name = ascii_lower(host.name);
   if (host.port < 1 || host.port > kMaxPort) return Failure{fmt::format("A port must be from 1 to {}", kMaxPort)};
-  if (!is_host_name(host.name))
+  if (!is_host_name(host.name)) return Failure{std::string(kHostRule)};
+  host.name += path;
+  if (!is_route_name(host.name))
     return Failure{
-        std::string("A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard")};
+        fmt::format("A path must have up to {} ASCII letters, digits, dots, hyphens and underscores, between "
+                    "single slashes",
+                    kMaxPathLength)};
   return host;
 }
 
@@ -34,6 +42,26 @@ Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
 bool is_host_name(std::string_view text) {
   static const RE2 kName(R"((?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)");
   return text.size() <= kMaxHostLength && RE2::FullMatch(re2::StringPiece(text.data(), text.size()), kName);
+}
+
+bool is_route_name(const std::string& text) {
+  static const RE2 kPath(R"((?:/\.?[\w-][\w.-]*)*)");
+  const std::string host = host_part(text), path = text.substr(host.size());
+  return is_host_name(host) && path.size() <= kMaxPathLength && RE2::FullMatch(path, kPath);
+}
+
+Result<std::vector<std::string>, std::string> parse_redirect_label(const std::string& text) {
+  std::vector<std::string> hosts;
+  for (const std::string& entry : split(text, ',')) {
+    std::string host = ascii_lower(trim(entry));
+    if (host.empty()) continue;
+    if (host.ends_with('.')) host.pop_back();
+    if (hosts.size() == kMaxHostsOfAService)
+      return Failure{fmt::format("A service can have up to {} hosts", kMaxHostsOfAService)};
+    if (!is_host_name(host)) return Failure{std::string(kHostRule)};
+    hosts.push_back(std::move(host));
+  }
+  return hosts;
 }
 
 Result<std::vector<PublicHost>, std::string> parse_https_label(const std::string& text) {

@@ -1,4 +1,4 @@
-// The label that makes a service public: "HOST:PORT", or several with commas.
+// The label that makes a service public: "HOST:PORT" or "HOST/PATH:PORT", or several with commas.
 #pragma once
 
 #include <string>
@@ -9,17 +9,28 @@
 
 namespace terrace::compose {
 
-inline constexpr const char* kHttpsLabel = "terrace.https";  // under `deploy`
+inline constexpr const char* kHttpsLabel = "terrace.https";              // under `deploy`
+inline constexpr const char* kRedirectLabel = "terrace.https.redirect";  // hosts that redirect to the service's first
+inline constexpr const char* kHttpsTimeoutLabel = "terrace.https.timeout";  // for a response, and of a quiet WebSocket
 inline constexpr const char* kHttpsNetwork = "https";  // joined by an application's public services and the proxies
 
 struct PublicHost {
-  std::string name;  // in lower case
+  std::string name;  // "HOST" in lower case, or "HOST/PATH"
   int port = 0;      // of the container
 };
 
 // The error is a sentence without its period.
 Result<std::vector<PublicHost>, std::string> parse_https_label(const std::string& text);
 
+Result<std::vector<std::string>, std::string> parse_redirect_label(const std::string& text);
+
+// Returns the host of "HOST" or "HOST/PATH".
+inline std::string host_part(const std::string& name) {
+  return name.substr(0, name.find('/'));
+}
+
+// Returns whether the text is a valid "HOST" or "HOST/PATH".
+bool is_route_name(const std::string& text);
 // Returns whether the text is a domain name in lower case. Only such names are written into HAProxy's configuration.
 bool is_host_name(std::string_view text);
 

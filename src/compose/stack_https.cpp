@@ -29,11 +29,25 @@ std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
   Result<std::vector<PublicHost>, std::string> hosts = parse_https_label(text);
   if (!hosts.ok())
     throw AppProblem{fmt::format("{} has the invalid {} \"{}\"", name, kHttpsLabel, text.substr(0, kMaxLabelShown)),
-                     hosts.error() + ". Write HOST:PORT, such as shop.example.com:8080."};
+                     hosts.error() + ". Write HOST:PORT or HOST/PATH:PORT, such as shop.example.com:8080."};
   std::vector<std::string> entries;
   for (const PublicHost& each : *hosts) entries.push_back(fmt::format("{}:{}", each.name, each.port));
   labels[kHttpsLabel] = joined(entries, ",");
   if (entries.empty()) labels.erase(kHttpsLabel);
+  return std::move(*hosts);
+}
+
+// Like take_hosts(), for the hosts that redirect.
+std::vector<std::string> take_redirects(const std::string& name, Json& service) {
+  if (!object_at(object_at(service, "deploy"), "labels").contains(kRedirectLabel)) return {};
+  Json& labels = service["deploy"]["labels"];
+  const std::string text = text_at(labels, kRedirectLabel);
+  Result<std::vector<std::string>, std::string> hosts = parse_redirect_label(text);
+  if (!hosts.ok())
+    throw AppProblem{fmt::format("{} has the invalid {} \"{}\"", name, kRedirectLabel, text.substr(0, kMaxLabelShown)),
+                     hosts.error() + ". Write hosts without ports, such as www.example.com."};
+  labels[kRedirectLabel] = joined(*hosts, ",");
+  if (hosts->empty()) labels.erase(kRedirectLabel);
   return std::move(*hosts);
 }
 
@@ -91,11 +105,21 @@ void translate_https(Project& project) {
   std::map<std::string, std::string> owners;  // services by host
   for (auto& [name, service] : project.document["services"].items()) {
     const std::vector<PublicHost> hosts = take_hosts(name, service);
+    std::vector<std::string> names = take_redirects(name, service);
+    for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel}) {
+      if (hosts.empty() && object_at(object_at(service, "deploy"), "labels").contains(label))
+        project.warnings.push_back(fmt::format("{} has {}, which has no effect without {}.", name, label, kHttpsLabel));
+    }
     if (hosts.empty()) continue;
-    for (const PublicHost& host : hosts) {
-      if (const auto [owner, is_new] = owners.emplace(host.name, name); !is_new)
-        throw AppProblem{fmt::format("Both {} and {} have the host {}", owner->second, name, host.name),
-                         "A host can route to only one service. Change one of them."};
+    // Such a host would redirect to itself.
+    if (std::ranges::count(names, host_part(hosts.front().name)) > 0)
+      throw AppProblem{fmt::format("{} redirects {} to itself", name, host_part(hosts.front().name)),
+                       fmt::format("Remove the host from {}.", kRedirectLabel)};
+    for (const PublicHost& host : hosts) names.push_back(host.name);
+    for (const std::string& host : names) {
+      if (const auto [owner, is_new] = owners.emplace(host, name); !is_new)
+        throw AppProblem{fmt::format("Both {} and {} have the host {}", owner->second, name, host),
+                         "A host or a path can route to only one service. Change one of them."};
     }
     check_public_service(name, service);
     keep_available(project, name, service);

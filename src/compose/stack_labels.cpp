@@ -28,11 +28,13 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 9> kKnownLabels = {{
+constexpr std::array<KnownLabel, 11> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
     {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
     {kDisposableLabel, LabelPlace::kVolume, LabelValue::kBoolean},
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
+    {kHttpsTimeoutLabel, LabelPlace::kService, LabelValue::kDuration},
+    {kRedirectLabel, LabelPlace::kService, LabelValue::kText},
     {kRebalanceLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kScheduleLabel, LabelPlace::kService, LabelValue::kText},
     {kSharedLabel, LabelPlace::kVolume, LabelValue::kBoolean},

@@ -29,7 +29,8 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
       feed_(
           etcd_, [this] { return members_.endpoints(); }, [] { return false; }),
       forwarder_(
-          effects.loop, effects.network, certificate_.paths(), [this] { return members_.addresses(); }, log_),
+          effects.loop, effects.network, certificate_.paths(), [this] { return members_.addresses(); },
+          AllowedCalls::kOfApplications, log_),
       registration_(
           effects.loop, etcd_, client, [this] { return members_.endpoints(); }, machine_of(settings), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
@@ -69,11 +70,7 @@ Task<void> ClientNode::run() {
   co_await certified_;
   co_await members_.refresh();
   effects_.loop.spawn(members_.follow());
-  if (part_ == Part::kAll) {
-    const Status<> heard = forwarder_.listen(settings_.endpoint);
-    log_.write(heard.ok() ? LogLevel::kInfo : LogLevel::kError,
-               heard.ok() ? "etcd is at " + settings_.endpoint : "no endpoint for etcd: " + heard.error().message);
-  }
+  if (part_ == Part::kAll) forwarder_.start(settings_.endpoint);
   if (part_ != Part::kRebootLock) effects_.loop.spawn(registration_.keep());
   if (part_ != Part::kRegister) effects_.loop.spawn(reboot_lock_.keep());
   if (part_ == Part::kAll) effects_.loop.spawn(containers_.run());

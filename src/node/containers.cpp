@@ -51,8 +51,8 @@ Containers::Containers(const Parts& parts)
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
-                                            parts.client, store_, parts.etcd, docker_, parts.settings, parts.root, log_,
-                                            parts.groups, parts.activity, *parts.watch,
+                                            effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
+                                            parts.root, log_, parts.groups, parts.activity, *parts.watch,
                                             [this] { return agent_.view().state_in_etcd; },
                                             [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
 }

@@ -57,6 +57,9 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
                                   snapshots_, signer_, log_, settings.flannel}),
       feed_(
           etcd_, [this] { return own_endpoint(); }, [this] { return duties_.leads(); }),
+      forwarder_(
+          effects.loop, effects.network, certificate_.paths(), [this] { return own_address(); }, AllowedCalls::kAll,
+          log_),
       image_ages_(effects.loop, client, settings.cluster, log_),
       registration_(
           effects.loop, etcd_, client, [this] { return own_endpoint(); }, machine_of(settings), log_),
@@ -193,6 +196,7 @@ Task<void> EtcdNode::run() {
   if (options_.systemd && effects_.files.exists(options_.root + kUnitsFolder + kEtcdMountUnit)) process_.require_disk();
   monitor_.start(registration_, certificate_, [this] { return start_failure(); });
   co_await certified_;
+  forwarder_.start(settings_.endpoint);
   effects_.loop.spawn(activity_.watch(metadata_));
   effects_.loop.spawn(keep_etcd_current());
   effects_.loop.spawn(follow_upgrades());
@@ -218,6 +222,11 @@ std::vector<std::string> EtcdNode::own_endpoint() const {
   const View& view = agent_.view();
   if (!view.running || view.serves_privately || agent_.status().member_id == 0 || agent_.status().learner) return {};
   return {client_endpoint(settings_.address)};
+}
+
+std::vector<std::string> EtcdNode::own_address() const {
+  if (own_endpoint().empty()) return {};
+  return {settings_.address};
 }
 
 // Empty while etcd responds.

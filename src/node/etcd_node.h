@@ -8,6 +8,7 @@
 #include "node/containers.h"
 #include "node/etcd/agent.h"
 #include "node/etcd/aws_groups.h"
+#include "node/etcd/forwarder.h"
 #include "node/etcd/lifecycle_hook.h"
 #include "node/etcd/local_etcd.h"
 #include "node/etcd/reboot_lock.h"
@@ -48,6 +49,7 @@ class EtcdNode final : public RoleNode {
   bool can_restart_etcd() const;
   Task<Result<bool>> restart_in_turn(std::string purpose);
   std::vector<std::string> own_endpoint() const;
+  std::vector<std::string> own_address() const;
   std::string start_failure() const;
   Task<bool> may_be_without_one();
   Task<bool> may_reboot_one();
@@ -74,6 +76,7 @@ class EtcdNode final : public RoleNode {
   CertificateSigner signer_;
   LeaderDuties duties_;
   EtcdRepositoryFeed feed_;
+  Forwarder forwarder_;
   ImageAges image_ages_;
   Registration registration_;
   Containers containers_;

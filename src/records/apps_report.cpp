@@ -115,6 +115,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.always("problems", report.problems);
   fields.always("instances", report.instances);
   fields.optional("domain", report.domain);
+  fields.optional("more_domains", report.more_domains);
   fields.optional("prepared", report.prepared);
   fields.optional("volumes", report.volumes);
   fields.optional("blocked", report.blocked);

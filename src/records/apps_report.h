@@ -115,6 +115,7 @@ struct AppsReport {
   std::optional<NodeVolumes> volumes = {};             // nullopt in the reports of older agents
   std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
   std::optional<std::set<std::string>> prepared = {};  // see prepared_instances()
+  std::optional<std::vector<std::string>> more_domains = {};  // nullopt if the agent knows no paths or redirects either
   std::string blocked = {};  // a sentence, if no application is changed until an object in the bucket can be read
   std::set<std::string> objects = {};   // the keys of the leader's own records that have been written
   std::optional<DataReport> data = {};  // nullopt in the reports of older agents, and while the leader can't tell

@@ -97,6 +97,9 @@ const Record<LogResponse> kLogResponse = declare_record<LogResponse>(
     "etcd/apps/answers/{ID}.json", 16 * kMiB, "the lines for that request", kDelete, RecordKind::kPassing);
 const Record<DatabaseBook> kDatabaseBook = declare_record<DatabaseBook>(
     "etcd/apps/databases.json", 8 * kMiB, "each database's logins, without passwords", kRestoreOrDelete);
+const Record<DatabaseRoots> kDatabaseRoots = declare_record<DatabaseRoots>(
+    "etcd/apps/database-roots.json", 256 * kKiB, "the root certificates of RDS, for the tasks",
+    "Restore its previous version in S3, or delete it and rotate a database's password.");
 const Record<RotationRequest> kRotationRequest = declare_record<RotationRequest>(
     "etcd/apps/rotations/{APP}.json", 4 * kKiB, "a request of `apps secret rotate`", kDelete);
 const Record<DataBook> kDataBook = declare_record<DataBook>(

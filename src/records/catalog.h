@@ -55,6 +55,7 @@ extern const Record<RunRequest> kRunRequest;
 extern const Record<LogRequest> kLogRequest;
 extern const Record<LogResponse> kLogResponse;
 extern const Record<DatabaseBook> kDatabaseBook;
+extern const Record<DatabaseRoots> kDatabaseRoots;
 extern const Record<RotationRequest> kRotationRequest;
 extern const Record<DataBook> kDataBook;
 extern const Record<DataRequest> kDataRequest;

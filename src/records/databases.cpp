@@ -36,6 +36,11 @@ void describe(Fields& fields, DatabaseBook& book) {
 void describe(Fields& fields, RotationRequest& request) {
   fields.required("id", request.id);
   fields.always("serial", request.serial);
+  fields.optional("verified", request.verified);
+}
+
+void describe(Fields& fields, DatabaseRoots& roots) {
+  fields.required("pem", roots.pem);
 }
 
 }  // namespace terrace::inline records

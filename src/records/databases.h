@@ -38,10 +38,17 @@ using DatabaseBook = std::map<std::string, DatabaseRecord>;  // by application
 // Of `terrace apps secret rotate`.
 struct RotationRequest {
   std::string id;
-  int64_t serial = 0;  // of the password to replace
+  int64_t serial = 0;                 // of the password to replace
+  std::optional<bool> verified = {};  // the form of the new URL; nullopt keeps it
   bool operator==(const RotationRequest&) const = default;
 };
 
+// The root certificates of RDS in the cluster's region.
+struct DatabaseRoots {
+  std::string pem;
+};
+
+void describe(Fields& fields, DatabaseRoots& roots);
 void describe(Fields& fields, DatabaseBook& book);
 void describe(Fields& fields, RotationRequest& request);
 

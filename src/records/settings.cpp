@@ -1,8 +1,21 @@
 #include "records/settings.h"
 
+#include <algorithm>
+
 #include "records/fields.h"
 
 namespace terrace::inline records {
+
+bool HttpsSettings::covers(const std::string& host) const {
+  const auto is_in = [&](const std::string& each) { return host == each || host.substr(host.find('.') + 1) == each; };
+  return !domain.empty() && (is_in(domain) || std::ranges::any_of(more_domains, is_in));
+}
+
+std::string HttpsSettings::names_text() const {
+  std::string text = domain + ", *." + domain;
+  for (const std::string& each : more_domains) text.append(", ").append(each).append(", *.").append(each);
+  return text;
+}
 
 bool ListedApp::is_in_cluster_registry(const std::string& image) const {
   return image.starts_with(repository.substr(0, repository.rfind('/') + 1));
@@ -14,6 +27,8 @@ void describe(Fields& fields, AlarmSettings& settings) {
 
 void describe(Fields& fields, HttpsSettings& settings) {
   fields.required("domain", settings.domain);
+  fields.optional("more_domains", settings.more_domains);
+  fields.optional("idle_timeout", settings.idle_timeout);
   if (fields.is_reading() && settings.domain.empty()) throw InvalidField{"is empty", "domain"};
 }
 

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 #include "records/document.h"
 
 namespace terrace::inline records {
@@ -14,7 +16,13 @@ struct AlarmSettings {
 };
 
 struct HttpsSettings {
-  std::string domain;
+  std::string domain;  // empty while HTTPS is off
+  std::vector<std::string> more_domains = {};
+  std::optional<uint64_t> idle_timeout = {};  // of the load balancer, in seconds
+
+  // Returns whether the certificate is valid for the host: it is a domain, or a name directly below one.
+  bool covers(const std::string& host) const;
+  std::string names_text() const;  // "example.com, *.example.com"
 };
 
 // The variable `backups`.

@@ -87,6 +87,31 @@ class PublicDeploys(HttpsCase):
         self.lose_nothing_in_deploys(2)
 
 
+class PublicRoutes(HttpsCase):
+    def test_paths_redirects_and_timeouts(self) -> None:
+        self.begin_with_shop(1)
+        self.set_value("more_domains", '{ "eu.lab.localhost" = null }')
+        self.terrace("up", "-auto-approve", "-only", "https")
+        compose, deep = public_shop.compose(1, 1), "shop.eu.lab.localhost"
+        web, api = compose["services"]["web"], public_shop.compose(2, 1, f"{HOST}/cgi-bin/slow")["services"]["web"]
+        web["deploy"]["labels"] = {
+            "terrace.https": f"{HOST}:8080, {deep}:8080",
+            "terrace.https.redirect": "WWW.lab.localhost",
+            "terrace.https.timeout": "2s",
+        }
+        for service in web, api:
+            service["configs"] = [{"source": "late", "target": "/www/cgi-bin/slower", "mode": 0o555}]
+        compose |= {"configs": {"late": {"content": "#!/bin/sh\nsleep 5"}}, "services": {"web": web, "api": api}}
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+        self.until_version(2)
+        self.until_version(1, deep)
+        self.assertEqual(self.get(f"https://{HOST}/"), "up 200")
+        self.assertRegex(self.get(f"https://{HOST}/cgi-bin/slower"), " 504$")
+        self.assertIn(f"location: https://{HOST}/a?b=c\n", self.get("https://www.lab.localhost/a?b=c", "-I"))
+        self.deploy(3, 1, "blog", f"{HOST}/login", expect=1)
+        self.assertNotIn('"app_', self.terrace("status", "-json", expect=None))
+
+
 class PublicRolls(HttpsCase):
     def test_one_replica(self) -> None:
         self.lose_nothing_when_nodes_leave(1)

@@ -3,14 +3,12 @@ to two tasks."""
 
 import contextlib
 import os
-import pathlib
 import signal
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 
 import lab
-import swarm
 from data_labs import DataCase, with_deploy
 from polling import until
 

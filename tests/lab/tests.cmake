@@ -8,7 +8,7 @@ set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDep
   Disturbed Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined ComingBack)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
-  Silence UnderWrites BadDays)
+  Silence UnderWrites BadDays Upkeep)
 # These emulate processors, and take three of ctest's slots.
 set(qemu_classes Machines SharedVolumes)
 

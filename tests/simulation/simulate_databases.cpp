@@ -104,6 +104,8 @@ class DatabaseWorld : public Scenario {
       if (!is_written) co_return Failure{node::UrlWriteError{"refused", false}};
       co_return Status<node::UrlWriteError>();
     }
+    Task<Status<>> store_roots() override { co_return Status<>(); }
+
     Task<Result<node::DatabaseServer>> find_server() override {
       const bool arrives = co_await travel();
       if (!arrives) co_return lost();
@@ -193,7 +195,7 @@ class DatabaseWorld : public Scenario {
 
   bool works(const std::string& url) const {
     return url == kHandSetUrl || std::ranges::any_of(passwords_, [&](const auto& each) {
-             return !each.second.empty() && url == node::database_url(kApp, each.first, each.second, kAddress);
+             return !each.second.empty() && url == node::database_url(kApp, each.first, each.second, kAddress, true);
            });
   }
 

@@ -62,7 +62,7 @@ Failure<Error> unknown_service(const std::string& app, const std::string& servic
 
 Failure<Error> agent_too_old(const std::string& feature) {
   return refuse("The agent of the swarm's leader is too old for " + feature,
-                R"(Run "terrace upgrade" and "terrace up all", then "terrace roll etcd".)");
+                R"(Run "terrace upgrade" and "terrace up existing", then "terrace roll etcd".)");
 }
 
 Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& name, bool changes) {

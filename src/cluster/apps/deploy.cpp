@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/apps/rotate.h"
+#include "compose/https_label.h"
 #include "compose/stack.h"
 #include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
@@ -97,12 +98,14 @@ class DeployChecks {
     const node::Composition& composition = app_.package.composition;
     if (!report_.time.empty() && !report_.domain && node::has_public_services(composition))
       return agent_too_old("the label terrace.https");
+    if (!report_.time.empty() && !report_.more_domains && node::has_route_options(composition))
+      return agent_too_old("the paths, redirects and timeouts of terrace.https");
     std::map<std::string, std::string> owners;
     for (const AppReport& other : report_.applications) {
-      for (const std::string& host : other.hosts()) owners.emplace(host, other.name);
+      for (const std::string& host : other.hosts()) owners.emplace(compose::host_part(host), other.name);
     }
     TRY(checked(node::check_hosts_are_free(app_.name, composition, owners)));
-    return apps_.settings() ? checked(node::check_certificate(composition, apps_.settings()->domain)) : Status<>();
+    return apps_.settings() ? checked(node::check_certificate(composition, apps_.settings()->https)) : Status<>();
   }
 
   // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to

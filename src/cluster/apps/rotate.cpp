@@ -63,7 +63,7 @@ Status<> check_unmanaged(Apps& apps, const std::string& app, const std::string& 
                   key));
 }
 
-Result<Rotation> request_rotation(Apps& apps, const std::string& app) {
+Result<Rotation> request_rotation(Apps& apps, const std::string& app, std::optional<bool> verified) {
   const DatabaseSecret secret = TRY(read_database_secret(apps, app));
   if (!secret.is_listed)
     return refuse(fmt::format("terrace manages no database for {}", app),
@@ -76,8 +76,10 @@ Result<Rotation> request_rotation(Apps& apps, const std::string& app) {
                               node::kDatabaseSecret));
   if (secret.record.current.serial == 0)
     return refuse(fmt::format("The database of {} does not exist yet", app), "To see why, run \"terrace apps\".");
-  TRY(apps.require_recent(TRY(apps.report())));
-  const RotationRequest request{apps.cluster.random.uuid(), secret.record.current.serial};
+  const AppsReport report = TRY(apps.report());
+  TRY(apps.require_recent(report));
+  if (verified && !report.more_domains) return agent_too_old("-url");  // both came with the same agent
+  const RotationRequest request{apps.cluster.random.uuid(), secret.record.current.serial, verified};
   TRY(apps.send(kRotationRequest.of(app), request));
   return Rotation{app, request.id, secret.record};
 }

@@ -16,7 +16,7 @@ struct Rotation {
 };
 
 // Asks the swarm leader for a new database password.
-Result<Rotation> request_rotation(Apps& apps, const std::string& app);
+Result<Rotation> request_rotation(Apps& apps, const std::string& app, std::optional<bool> verified);
 // Waits until the old password is gone, and returns the new login. After kTimeout and kInterrupted the rotation
 // continues in the cluster.
 Result<std::string> await_rotation(Apps& apps, const Rotation& rotation, Duration timeout);

@@ -37,8 +37,8 @@ Applications::Applications(const Parts& parts)
                      {"", parts.settings.shared_folder}}}),
       data_({parts.loop, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_, observed_,
              desired_, volumes_, runs_, parts.log, parts.hurry}),
-      database_effects_({parts.client, parts.store, parts.processes, parts.random, *parts.activity, parts.settings,
-                         join_path(parts.root, "run/docker.sock")}),
+      database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
+                         parts.settings, join_path(parts.root, "run/docker.sock")}),
       databases_(parts.loop, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, parts.clock, parts.log),
       routes_(parts.docker, observed_, parts.clock, parts.log),
@@ -138,7 +138,7 @@ Task<Status<>> Applications::announce_routes() {
   std::optional<std::string> routes;
   // Public services show that HTTPS was on. If its settings are deleted, their requests go on.
   const auto all = routes_of(observed_.docker().services);
-  if (!stacks_.settings().domain.empty() || !all.empty()) routes = routes_text(all);
+  if (!stacks_.settings().https.domain.empty() || !all.empty()) routes = routes_text(all);
   return announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
 }
 
@@ -184,7 +184,8 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   warn_of_crash_loops(report, clock_.wall());
-  report.domain = stacks_.settings().domain;
+  report.domain = stacks_.settings().https.domain;
+  report.more_domains = stacks_.settings().https.more_domains;
   add_unreadable(report);
   if (has_records_ && stacks_.was_read()) deployer_.add_to(report);
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);

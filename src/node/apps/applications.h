@@ -33,6 +33,7 @@ class Applications {
     FileSystem& files;
     Random& random;
     Processes& processes;
+    Network& network;
     aws::Client& client;
     BucketStore& store;
     EtcdClient& etcd;

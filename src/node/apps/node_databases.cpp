@@ -104,6 +104,18 @@ Task<Result<DatabaseServer>> NodeDatabases::find_server() {
   return find_postgres(parts_.client, parts_.settings.cluster);
 }
 
+// The stored ones do while AWS's page is out of reach.
+Task<Status<>> NodeDatabases::store_roots() {
+  const Result<std::string> pem = co_await download_roots(parts_.network, parts_.client);
+  if (pem.ok()) {
+    const DatabaseRoots roots{*pem};
+    co_return co_await kDatabaseRoots.write(parts_.store, roots);
+  }
+  const Result<Stored<DatabaseRoots>> stored = co_await kDatabaseRoots.read(parts_.store);
+  if (stored.ok() && stored->value) co_return Status<>();
+  co_return Failure{pem.error()};
+}
+
 Task<Status<>> NodeDatabases::change_login(DatabaseServer server, LoginChange change) {
   return psql_.run(std::move(server), login_script(change, random_bytes(kSaltBytes)));
 }

@@ -16,6 +16,7 @@ class NodeDatabases final : public DatabaseEffects {
  public:
   struct Parts {
     aws::Client& client;
+    Network& network;
     BucketStore& store;
     Processes& processes;
     Random& random;
@@ -30,6 +31,7 @@ class NodeDatabases final : public DatabaseEffects {
   // Also notifies the leader, so that it deploys the new secret at once.
   Task<Status<UrlWriteError>> write_url(std::string app, std::string url, bool overwrite) override;
   Task<Result<DatabaseServer>> find_server() override;
+  Task<Status<>> store_roots() override;
   Task<Status<>> change_login(DatabaseServer server, LoginChange change) override;
   std::string new_password() override;
 

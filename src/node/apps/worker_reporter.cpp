@@ -4,8 +4,8 @@
 
 #include "base/json_fields.h"
 #include "node/apps/announcement.h"
-#include "node/runtime/background_task.h"
 #include "node/apps/tasks/service_labels.h"
+#include "node/runtime/background_task.h"
 
 namespace terrace::node {
 

@@ -41,6 +41,8 @@ class DatabaseEffects {
   virtual Task<Status<UrlWriteError>> write_url(std::string app, std::string url, bool overwrite) = 0;
 
   virtual Task<Result<DatabaseServer>> find_server() = 0;
+  // Puts the root certificates of RDS into the bucket, from where deploys take them.
+  virtual Task<Status<>> store_roots() = 0;
   // Creates what the application lacks on the server, and changes the password. Fails without a change if the server
   // has seen a higher serial.
   virtual Task<Status<>> change_login(DatabaseServer server, LoginChange change) = 0;

@@ -126,8 +126,16 @@ DatabaseKeeper::Outcome DatabaseKeeper::set_password(std::string app, DatabaseRe
   must_read_ = true;
   const Result<DatabaseServer> server = co_await effects_.find_server();
   if (!server.ok()) co_return co_await record_failure(app, record_of(app), server.error().message);
+  // A database keeps the form of its URL, unless the request for this rotation names one.
+  bool is_verified = !urls_.contains(app) || urls_.at(app).is_verified;
+  if (requests_.contains(app) && requests_.at(app).serial == record.current.serial)
+    is_verified = requests_.at(app).verified.value_or(is_verified);
+  Status<> has_roots;
+  if (is_verified) has_roots = co_await effects_.store_roots();
+  if (!has_roots.ok()) co_return co_await record_failure(app, record_of(app), has_roots.error().message);
   const LoginChange change{app, record.next->login, record.next->serial, effects_.new_password()};
-  const std::string url = database_url(app, change.login, change.password, server->host + ":" + server->port);
+  const std::string url =
+      database_url(app, change.login, change.password, server->host + ":" + server->port, is_verified);
   record.next->fingerprint = url_fingerprint(url);
   const Status<> written = co_await write(app, record);
   if (!written.ok()) co_return written;

@@ -7,7 +7,10 @@
 namespace terrace::node {
 
 std::string database_url(const std::string& app, const std::string& login, const std::string& password,
-                         const std::string& address) {
+                         const std::string& address, bool is_verified) {
+  if (is_verified)
+    return fmt::format("postgresql://{}:{}@{}/{}?sslmode=verify-full&sslrootcert={}", login, password, address, app,
+                       kDatabaseRootsFile);
   return fmt::format("postgres://{}:{}@{}/{}?sslmode=require", login, password, address, app);
 }
 
@@ -17,7 +20,7 @@ std::string url_fingerprint(const std::string& url) {
 }
 
 StoredUrl describe_url(const std::string& app, const std::string& version, const std::string& url) {
-  StoredUrl stored{version, "", url_fingerprint(url)};
+  StoredUrl stored{version, "", url_fingerprint(url), url.ends_with(kDatabaseRootsFile)};
   for (const std::string& login : logins_of(app)) {
     if (url.find("://" + login + ":") != std::string::npos) stored.login = login;
   }

@@ -7,9 +7,12 @@
 
 namespace terrace::node {
 
-// `address` has the host and the port.
+// Where the tasks with this secret have the root certificates of RDS.
+inline constexpr const char* kDatabaseRootsFile = "/etc/terrace/rds-ca.pem";
+
+// `address` has the host and the port. The form that is not verified is that of older agents, which programs may parse.
 std::string database_url(const std::string& app, const std::string& login, const std::string& password,
-                         const std::string& address);
+                         const std::string& address, bool is_verified);
 std::string url_fingerprint(const std::string& url);
 StoredUrl describe_url(const std::string& app, const std::string& version, const std::string& url);
 

@@ -37,6 +37,10 @@ BEGIN
       EXECUTE format('ALTER ROLE %I SET role = %L', login, app);
     END LOOP;
   END IF;
+  -- From version 16 on, a role's creator has this right, and needs it. An upgrade does not add it.
+  IF current_setting('server_version_num')::int < 160000 THEN
+    EXECUTE format('GRANT %I, %I, %I TO CURRENT_USER WITH ADMIN OPTION', app, logins[1], logins[2]);
+  END IF;
   EXECUTE format('COMMENT ON ROLE %I IS %L', logins[1], 'terrace login');
   highest := substring(shobj_description(app_role, 'pg_authid') FROM '\d+');
   IF highest > own_serial THEN

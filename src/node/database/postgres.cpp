@@ -11,6 +11,7 @@ namespace terrace::node {
 namespace {
 
 constexpr const char* kPsqlContainer = "terrace-psql";
+constexpr size_t kMaxRootsBytes = size_t{128} << 10;
 constexpr Duration kPsqlTimeout = std::chrono::minutes(5);  // includes a pull
 
 // Docker prints its progress before the cause, and both programs print advice after it.
@@ -24,7 +25,31 @@ std::string psql_cause(const std::string& output, const std::string& ending) {
   return "psql did not finish: " + ending;
 }
 
+// "Using SSL/TLS to encrypt a connection to a DB instance" in the RDS guide. An emulator has its own.
+std::string roots_url(const aws::ClientConfig& config) {
+  const std::string& region = config.region;
+  if (const std::string endpoint = aws::custom_endpoint(config, "rds", "rds"); !endpoint.empty())
+    return endpoint + "/rds-roots";
+  const char* host = region.starts_with("cn-")       ? "rds-truststore.s3.cn-north-1.amazonaws.com.cn"
+                     : region.starts_with("us-gov-") ? "truststore.pki.us-gov-west-1.rds.amazonaws.com"
+                                                     : "truststore.pki.rds.amazonaws.com";
+  return fmt::format("https://{0}/{1}/{1}-bundle.pem", host, region);
+}
+
 }  // namespace
+
+Task<Result<std::string>> download_roots(Network& network, aws::Client& client) {
+  HttpRequest request;
+  request.url = roots_url(client.config());
+  request.max_body_bytes = kMaxRootsBytes;
+  const HttpResult response = co_await network.send(request);
+  if (response.ok() && response->status == 200 && !response->truncated &&
+      trim(response->body).ends_with("-----END CERTIFICATE-----"))
+    co_return response->body;
+  const std::string cause =
+      response.ok() ? fmt::format("status {} without certificates", response->status) : response.error().message;
+  co_return Failure{fmt::format("the root certificates of RDS can't be downloaded from {}: {}", request.url, cause)};
+}
 
 Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster) {
   const std::string name = cluster + "-postgres";

@@ -13,6 +13,8 @@ inline constexpr const char* kDefaultPsqlImage = "public.ecr.aws/docker/library/
 
 // RDS changes the administrator's password every seven days, so the result is good for one step.
 Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster);
+// Downloads the root certificates of RDS in the client's region, as PEM.
+Task<Result<std::string>> download_roots(Network& network, aws::Client& client);
 
 class Psql {
  public:

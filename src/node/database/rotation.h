@@ -30,6 +30,7 @@ struct StoredUrl {
   std::string version;
   std::string login;  // empty if it names neither of the two
   std::string fingerprint;
+  bool is_verified = false;  // it makes clients verify the server's certificate
 
   // Returns whether somebody other than a keeper has written it.
   bool is_set_by_hand(const DatabaseRecord& record) const;

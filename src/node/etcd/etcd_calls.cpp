@@ -108,6 +108,7 @@ std::optional<std::string> take_frames(std::string* bytes) {
 }
 
 struct EtcdCalls::Reader {
+  AllowedCalls allowed;
   std::string rest;  // received bytes that are still incomplete
   bool begun = false;
   bool grpc = false;
@@ -117,7 +118,9 @@ struct EtcdCalls::Reader {
   std::string block;    // an incomplete header block
   std::unique_ptr<nghttp2_hd_inflater, void (*)(nghttp2_hd_inflater*)> table{nullptr, &nghttp2_hd_inflate_del};
 
-  Reader() {
+  bool allows(std::string_view path) const { return allowed == AllowedCalls::kAll || is_for_applications(path); }
+
+  explicit Reader(AllowedCalls calls) : allowed(calls) {
     nghttp2_hd_inflater* made = nullptr;
     if (nghttp2_hd_inflate_new(&made) == 0) table.reset(made);
   }
@@ -166,7 +169,7 @@ struct EtcdCalls::Reader {
     if ((frame.flags & NGHTTP2_FLAG_END_HEADERS) == 0) return block.size() <= kLargestHead;
     const std::optional<std::string> path = path_in(block);
     block.clear();
-    return path && (path->empty() || is_for_applications(*path));
+    return path && (path->empty() || allows(*path));
   }
 
   std::string take_grpc() {
@@ -202,7 +205,7 @@ struct EtcdCalls::Reader {
     const size_t space = rest.find(' ');
     const size_t after = rest.find(' ', space == std::string::npos ? space : space + 1);
     const bool is_request = space < line && after < line;
-    rejected = !is_request || !is_for_applications(std::string_view(rest).substr(space + 1, after - space - 1));
+    rejected = !is_request || !allows(std::string_view(rest).substr(space + 1, after - space - 1));
     if (rejected) return {};
     passed_head = true;
     // Makes the client open a new connection for its next request.
@@ -211,7 +214,7 @@ struct EtcdCalls::Reader {
   }
 };
 
-EtcdCalls::EtcdCalls() : reader_(std::make_unique<Reader>()) {}
+EtcdCalls::EtcdCalls(AllowedCalls allowed) : reader_(std::make_unique<Reader>(allowed)) {}
 EtcdCalls::~EtcdCalls() = default;
 
 std::string EtcdCalls::take(std::string_view bytes) {

@@ -1,5 +1,5 @@
-// Filters the requests to the local etcd endpoint of a node that is not a member. Any process on the node can use that
-// endpoint, so it allows application calls and rejects cluster administration.
+// Filters the requests to a node's local etcd endpoint. Any process on the node can use that endpoint. So a node that
+// runs applications allows their calls, and rejects cluster administration.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,8 @@
 #include <string_view>
 
 namespace terrace::node {
+
+enum class AllowedCalls { kOfApplications, kAll };
 
 // Returns whether a gRPC method, such as "/etcdserverpb.KV/Range", or a path of the JSON gateway is allowed.
 bool is_for_applications(std::string_view path);
@@ -19,7 +21,7 @@ std::optional<std::string> take_frames(std::string* bytes);
 // Parses the bytes that a client sends on one connection, as HTTP/2 (gRPC) or HTTP/1.1 (JSON).
 class EtcdCalls {
  public:
-  EtcdCalls();
+  explicit EtcdCalls(AllowedCalls allowed = AllowedCalls::kOfApplications);
   ~EtcdCalls();
   EtcdCalls(const EtcdCalls&) = delete;
   EtcdCalls& operator=(const EtcdCalls&) = delete;

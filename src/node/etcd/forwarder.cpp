@@ -1,6 +1,5 @@
 #include "node/etcd/forwarder.h"
 
-#include "node/etcd/etcd_calls.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -16,6 +15,12 @@ constexpr Duration kLingerTimeout = std::chrono::seconds(2);
 constexpr Duration kAfterFailure = std::chrono::milliseconds(100);
 
 }  // namespace
+
+void Forwarder::start(const std::string& address) {
+  const Status<> heard = listen(address);
+  log_.write(heard.ok() ? LogLevel::kInfo : LogLevel::kError,
+             heard.ok() ? "etcd is at " + address : "no endpoint for etcd: " + heard.error().message);
+}
 
 Status<> Forwarder::listen(const std::string& address) {
   const std::optional<SocketAddress> parsed = parse_socket_address(address);
@@ -54,6 +59,8 @@ Task<std::shared_ptr<Stream>> Forwarder::reach(std::string protocol) {
 
 // A client's connection, and the member that it is forwarded to.
 struct Forwarder::Connection {
+  explicit Connection(AllowedCalls allowed) : calls(allowed) {}
+
   std::shared_ptr<Stream> client;
   std::shared_ptr<Stream> member;
   EtcdCalls calls;
@@ -61,7 +68,7 @@ struct Forwarder::Connection {
 };
 
 Task<void> Forwarder::carry(std::shared_ptr<Stream> client) {
-  auto connection = std::make_shared<Connection>();
+  auto connection = std::make_shared<Connection>(allowed_);
   connection->client = std::move(client);
   std::string first;
   while (first.empty() && !connection->calls.rejection(false)) {

@@ -1,5 +1,5 @@
 // etcd on a node's loopback: what connects to it is carried to a member over TLS with this node's certificate, as far
-// as applications need it (node/etcd/etcd_calls.h). Nodes that are no members run it.
+// as it is allowed (node/etcd/etcd_calls.h). Every node runs it, so etcdctl needs no flags.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/stream.h"
+#include "node/etcd/etcd_calls.h"
 
 namespace terrace::node {
 
@@ -17,14 +18,20 @@ class Forwarder {
  public:
   // `addresses` gives the members of now, the one to try first first; `tls` the files to show and trust.
   Forwarder(Loop& loop, Readiness& readiness, TlsFiles tls, std::function<std::vector<std::string>()> addresses,
-            Log& log)
-      : loop_(loop), readiness_(readiness), tls_(std::move(tls)), addresses_(std::move(addresses)), log_(log) {}
-  // Serves from now on, for as long as this lives.
-  Status<> listen(const std::string& address);
+            AllowedCalls allowed, Log& log)
+      : loop_(loop),
+        readiness_(readiness),
+        tls_(std::move(tls)),
+        addresses_(std::move(addresses)),
+        allowed_(allowed),
+        log_(log) {}
+  // Serves from now on, for as long as this lives. Logs where, or why not.
+  void start(const std::string& address);
   uint64_t connections() const { return connections_; }  // ever carried
   uint64_t refused() const { return refused_; }          // no member could be reached
 
  private:
+  Status<> listen(const std::string& address);
   Task<void> serve();
   Task<void> carry(std::shared_ptr<Stream> client);
   Task<std::shared_ptr<Stream>> reach(std::string protocol);
@@ -37,6 +44,7 @@ class Forwarder {
   Readiness& readiness_;
   TlsFiles tls_;
   std::function<std::vector<std::string>()> addresses_;
+  AllowedCalls allowed_;
   Log& log_;
   std::unique_ptr<Listener> listener_;
   uint64_t connections_ = 0;

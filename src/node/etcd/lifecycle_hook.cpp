@@ -5,7 +5,7 @@
 
 namespace terrace::node {
 
-Task<Result<int>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
+Task<Result<LifecycleHook::Counts>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
   const std::string service = "autoscaling";
   const std::string describe = "DescribeLifecycleHooks";
   nlohmann::json query{{"AutoScalingGroupName", group_}};
@@ -13,33 +13,39 @@ Task<Result<int>> LifecycleHook::call_for_each(std::string operation, nlohmann::
   if (!hooks.ok()) co_return Failure{aws::to_error(hooks.error())};
   params["AutoScalingGroupName"] = group_;
   params["InstanceId"] = instance_;
-  int holding = 0;
+  Counts counts;
   for (const nlohmann::json& hook : list_at(*hooks, "LifecycleHooks")) {
     if (text_at(hook, "LifecycleTransition") != "autoscaling:EC2_INSTANCE_TERMINATING") continue;
     nlohmann::json request = params;
     request["LifecycleHookName"] = text_at(hook, "LifecycleHookName");
     const aws::ApiResult done = co_await client_.call(service, operation, std::move(request));
-    if (done.ok()) ++holding;
+    ++(done.ok() ? counts.holding : counts.idle);
     // ValidationError is "No active Lifecycle Action found".
     if (!done.ok() && done.error().code != "ValidationError") co_return Failure{aws::to_error(done.error())};
   }
-  co_return holding;
+  co_return counts;
 }
 
 Task<Status<>> LifecycleHook::release() {
+  const Result<bool> accepted = co_await try_release();
+  if (!accepted.ok()) co_return Failure{accepted.error()};
+  co_return Status<>();
+}
+
+Task<Result<bool>> LifecycleHook::try_release() {
   std::string operation = "CompleteLifecycleAction";
   nlohmann::json params{{"LifecycleActionResult", "CONTINUE"}};
-  const Result<int> held = co_await call_for_each(std::move(operation), std::move(params));
+  const Result<Counts> held = co_await call_for_each(std::move(operation), std::move(params));
   if (!held.ok()) co_return Failure{held.error()};
-  co_return Status<>();
+  co_return held->holding > 0 || held->idle == 0;
 }
 
 Task<Status<>> LifecycleHook::extend() {
   std::string operation = "RecordLifecycleActionHeartbeat";
   nlohmann::json params = nlohmann::json::object();
-  const Result<int> held = co_await call_for_each(std::move(operation), std::move(params));
+  const Result<Counts> held = co_await call_for_each(std::move(operation), std::move(params));
   if (!held.ok()) co_return Failure{held.error()};
-  if (*held == 0) co_return Failure{"no lifecycle hook is pending for " + instance_};
+  if (held->holding == 0) co_return Failure{"no lifecycle hook is pending for " + instance_};
   co_return Status<>();
 }
 

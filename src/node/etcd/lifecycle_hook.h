@@ -16,12 +16,19 @@ class LifecycleHook {
 
   // Lets the group terminate the instance. A hook that has already ended is no error.
   Task<Status<>> release();
+  // Returns false if the group has a hook that does not hold the instance now. Behind a load balancer, the hook begins
+  // only after the deregistration.
+  Task<Result<bool>> try_release();
   // Restarts the timeout of the hooks. Fails unless one of them holds the instance now.
   Task<Status<>> extend();
 
  private:
-  // Calls `operation` for each termination hook. Returns how many of them held the instance.
-  Task<Result<int>> call_for_each(std::string operation, nlohmann::json params);
+  struct Counts {
+    int holding = 0;  // the instance
+    int idle = 0;
+  };
+  // Calls `operation` for each termination hook.
+  Task<Result<Counts>> call_for_each(std::string operation, nlohmann::json params);
 
   aws::Client& client_;
   std::string group_;

@@ -1,9 +1,13 @@
 #include "node/proxy/haproxy_config.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "base/encoding.h"
 #include "base/text.h"
+#include "compose/https_label.h"
 
 namespace terrace::node {
 
@@ -25,9 +29,9 @@ defaults
   # After a reload, the load balancer's connections end with a response, and not while a request is on its way.
   option idle-close-on-response
   timeout connect 2s
-  # The load balancer closes idle connections after 60 seconds.
-  timeout http-keep-alive 75s
-  timeout client 75s
+  # The load balancer must close idle connections first. It can wait for up to 4000 seconds.
+  timeout http-keep-alive 4015s
+  timeout client 4015s
   timeout server 75s
   timeout tunnel 1h
 
@@ -54,7 +58,7 @@ frontend public
   bind :{port}
   # A process that was replaced no longer resolves names.
   use_backend successor if {{ stopping }}
-  use_backend host.%[req.hdr(host),field(1,:),lower]
+{paths}  use_backend host.%[req.hdr(host),field(1,:),lower]
   default_backend unknown
 
 backend successor
@@ -76,20 +80,45 @@ constexpr const char* kProxyServers =
     "  server-template {service}. 64 tasks.{app}_{service}.{network}:{port} resolvers docker resolve-prefer ipv4 "
     "init-addr none\n";
 
-std::string proxy_text(const ProxyConfig& config, const std::string& id) {
-  std::string servers;
-  for (const auto& [host, route] : config.routes) servers += fmt::format("{0}=%[nbsrv(host.{0})] ", host);
-  std::string text =
-      fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
-                  fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
-                  fmt::arg("status", config.is_ready ? 200 : 503));
-  for (const auto& [host, route] : config.routes) {
-    text += fmt::format(kProxyBackend, host);
-    for (const auto& [service, port] : route.ports)
-      text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
-                          fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
-  }
+// "/api" matches /api and /api/users, and not /apiary.
+constexpr const char* kProxyPath =
+    "  use_backend host.{backend} if {{ req.hdr(host),field(1,:),lower -m str {host} }} "
+    "{{ path,concat(/) -m beg {path}/ }}\n";
+
+// A Host header can't name the backend of a path, because it is cut at its first colon.
+std::string backend_name(std::string route_name) {
+  std::ranges::replace(route_name, '/', ':');
+  return route_name;
+}
+
+std::string backend_text(const std::string& name, const Route& route) {
+  if (!route.redirect.empty())
+    return fmt::format("\nbackend host.{}\n  http-request redirect prefix https://{} code 308\n", name, route.redirect);
+  std::string text = fmt::format(kProxyBackend, backend_name(name));
+  if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
+  for (const auto& [service, port] : route.ports)
+    text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
+                        fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
   return text;
+}
+
+std::string proxy_text(const ProxyConfig& config, const std::string& id) {
+  std::string servers, paths, backends;
+  for (const auto& [name, route] : config.routes) {
+    if (route.redirect.empty()) servers += fmt::format("{}=%[nbsrv(host.{})] ", name, backend_name(name));
+    backends += backend_text(name, route);
+  }
+  // The longer of two paths comes first.
+  for (const auto& [name, route] : std::views::reverse(config.routes)) {
+    const std::string host = compose::host_part(name);
+    if (host != name)
+      paths += fmt::format(kProxyPath, fmt::arg("backend", backend_name(name)), fmt::arg("host", host),
+                           fmt::arg("path", name.substr(host.size())));
+  }
+  return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
+                     fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
+                     fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths)) +
+         backends;
 }
 
 }  // namespace

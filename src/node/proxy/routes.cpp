@@ -1,6 +1,7 @@
 #include "node/proxy/routes.h"
 
 #include <re2/re2.h>
+#include <algorithm>
 
 #include "base/json_fields.h"
 #include "compose/https_label.h"
@@ -16,6 +17,10 @@ Route route_in(const nlohmann::json& document) {
   Route route{need_text(document, "app"), {}};
   if (!RE2::FullMatch(route.app, kName) || proxy_network(route.app).size() > kMaxNameInDocker)
     throw std::invalid_argument("an application has an invalid name");
+  route.redirect = text_at(document, "redirect");
+  route.timeout = std::min(number_at(document, "timeout"), kMaxRouteTimeout);
+  if (!route.redirect.empty() && !compose::is_host_name(route.redirect))
+    throw std::invalid_argument("a redirect has an invalid host");
   const nlohmann::json& ports = object_at(document, "ports");
   for (const auto& [service, unused] : ports.items()) {
     const uint64_t port = number_at(ports, service.c_str());
@@ -30,9 +35,15 @@ Route route_in(const nlohmann::json& document) {
 }  // namespace
 
 std::string routes_text(const Routes& routes) {
-  nlohmann::json hosts = nlohmann::json::object();
-  for (const auto& [host, route] : routes) hosts[host] = {{"app", route.app}, {"ports", route.ports}};
-  return json_text({{"version", 1}, {"hosts", std::move(hosts)}});
+  nlohmann::json document{{"version", 1}, {"hosts", nlohmann::json::object()}};
+  for (const auto& [name, route] : routes) {
+    // Older proxies read only "hosts".
+    nlohmann::json& entry = document[route.redirect.empty() && compose::is_host_name(name) ? "hosts" : "more"][name];
+    entry = {{"app", route.app}, {"ports", route.ports}};
+    if (!route.redirect.empty()) entry["redirect"] = route.redirect;
+    if (route.timeout > 0) entry["timeout"] = route.timeout;
+  }
+  return json_text(document);
 }
 
 Result<Routes> parse_routes(const std::string& text) {
@@ -41,9 +52,11 @@ Result<Routes> parse_routes(const std::string& text) {
     if (!document.contains("hosts") || !document["hosts"].is_object())
       throw std::invalid_argument("\"hosts\" is missing");
     Routes routes;
-    for (const auto& [host, route] : document["hosts"].items()) {
-      if (!compose::is_host_name(host)) throw std::invalid_argument("a host has an invalid name");
-      routes[host] = route_in(route);
+    for (const char* part : {"hosts", "more"}) {
+      for (const auto& [name, route] : object_at(document, part).items()) {
+        if (!compose::is_route_name(name)) throw std::invalid_argument("a host has an invalid name");
+        routes[name] = route_in(route);
+      }
     }
     return routes;
   } catch (const std::exception& error) {

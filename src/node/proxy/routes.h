@@ -15,12 +15,16 @@ inline constexpr const char* kRoutesKey = "terrace/routes";
 inline constexpr int kProxyPort = 9980;
 inline constexpr int kProxyHealthPort = 9981;
 
+inline constexpr uint64_t kMaxRouteTimeout = 4000;  // in seconds: the load balancer's limit
+
 struct Route {
   std::string app;
   std::map<std::string, int> ports;  // by service; there are two while a deploy renames one
+  std::string redirect = {};         // the host to which all requests are sent instead
+  uint64_t timeout = 0;              // in seconds; 0 for the default
   bool operator==(const Route&) const = default;
 };
-using Routes = std::map<std::string, Route>;  // by host
+using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"
 
 std::string routes_text(const Routes& routes);
 // Any node can write the key, so this fails unless every name is one that a Compose file can have.

@@ -15,7 +15,7 @@ struct Settings {
   std::string bucket;         // of the cluster's node configuration and membership
   std::string group;          // the autoscaling group
   std::string health;         // "127.0.0.1:9977"
-  std::string endpoint;       // "127.0.0.1:2379": where nodes that are no members offer etcd
+  std::string endpoint;       // "127.0.0.1:2379": where the node offers etcd to its processes
   std::string apps;           // the application repository; empty for none
   std::string apps_branch;    // "main"
   std::string reboot_window;  // "05:30 3h"; empty for any time

@@ -12,6 +12,7 @@ using Json = nlohmann::json;
 namespace {
 
 constexpr Duration kDrainTakesEffect = std::chrono::seconds(10);
+constexpr Duration kReleaseInterval = std::chrono::seconds(10);
 constexpr int kMaxReleasesOfAPass = 50;  // each takes two requests to AWS, and the applications wait meanwhile
 
 }  // namespace
@@ -72,17 +73,18 @@ Task<Status<>> Departures::reconcile(std::vector<Departure> departures) {
   int releases = 0;
   for (const Departure& each : departures) {
     Progress& mine = progress_.at(each.instance);
-    if (mine.is_released || now - mine.since <= kDrainTakesEffect) continue;
+    if (mine.is_released || now < mine.next_release || now - mine.since <= kDrainTakesEffect) continue;
     if (now - mine.since < SwarmPolicy{}.drain_timeout && !each.entries.empty()) {
       const Result<bool> busy = co_await has_tasks(each.entries);
       if (!busy.ok()) co_return Failure{busy.error()};
       if (*busy) continue;
     }
     LifecycleHook hook(client_, cluster_ + "-" + each.role, each.instance);
-    const Status<> released = co_await hook.release();
-    if (!released.ok()) co_return released;
-    mine.is_released = true;
-    log_.write(LogLevel::kInfo, each.instance + " is drained and can be terminated");
+    const Result<bool> released = co_await hook.try_release();
+    if (!released.ok()) co_return Failure{released.error()};
+    mine.is_released = *released;
+    mine.next_release = now + kReleaseInterval;
+    if (*released) log_.write(LogLevel::kInfo, each.instance + " is drained and can be terminated");
     if (++releases == kMaxReleasesOfAPass) break;
   }
   co_return Status<>();

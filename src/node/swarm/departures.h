@@ -52,6 +52,7 @@ class Departures {
   struct Progress {
     Duration since{0};  // when the instance began to leave
     bool is_released = false;
+    Duration next_release{0};
   };
   std::map<std::string, Progress> progress_;  // by instance
 };

@@ -17,6 +17,7 @@ from polling import until
 
 PAGE = "docs/applications.md"
 PAGES = (PAGE, "docs/listed-applications.md", "docs/database.md", "platform/apps/shop/README.md")
+DOMAIN = "apps.example.com"
 YES = {"Enter a value:": "yes"}
 
 
@@ -74,7 +75,7 @@ class ApplicationDocuments(unittest.TestCase):
         self.terrace("certs", "create")
         self.assertIn("name_servers", self.shell.run("A public address", answers=YES))
         certificates = world.session(self.moto.endpoint)("acm").list_certificates()["CertificateSummaryList"]
-        self.assertEqual([(each["DomainName"], each["Status"]) for each in certificates], [("example.com", "ISSUED")])
+        self.assertEqual([(each["DomainName"], each["Status"]) for each in certificates], [(DOMAIN, "ISSUED")])
 
     def test_the_compose_examples_pass_the_check(self) -> None:
         found = [block for page in PAGES for block in examples(page, "yaml")]
@@ -87,7 +88,8 @@ class ApplicationDocuments(unittest.TestCase):
                 self.assertEqual(len(warnings), int(has_external_network), warnings)
 
     def test_the_examples_of_values_are_valid(self) -> None:
-        found = [block for page in (*PAGES, "docs/deploying-from-ci.md") for block in examples(page, "hcl")]
+        pages = (*PAGES, "docs/deploying-from-ci.md", "docs/domains.md")
+        found = [block for page in pages for block in examples(page, "hcl")]
         self.assertTrue(found)
         original = self.values.read_text()
         for block in found:

@@ -72,6 +72,7 @@ class Databases(unittest.TestCase):
             port = probe.getsockname()[1]
         self.server = PostgresServer("127.0.0.1", port, ADMINISTRATOR, "unused", self.programs)
         self.addCleanup(self.server.close)
+        self.moto.set_rds_roots(self.server.roots())
         self.server.as_superuser(f"CREATE DATABASE postgresdb OWNER {ADMINISTRATOR}")
         self.cluster = cluster.Cluster(self.moto.endpoint)
         self.addCleanup(self.cluster.close)
@@ -161,7 +162,8 @@ class Databases(unittest.TestCase):
         self.create_instance()
         self.change_administrators_password("it's:a\\*first $one")
         shop = self.url("my-shop")
-        self.assertRegex(shop, rf"^postgres://my-shop_a:\w{{48}}@[\w.-]+:{self.server.port}/my-shop\?sslmode=require$")
+        self.assertRegex(shop, rf"^postgresql://my-shop_a:\w{{48}}@[\w.-]+:{self.server.port}/my-shop\?sslmode=verify-")
+        self.assertIn("does not match host name", self.server.query(shop.replace("@harbor", "@a.harbor")).stderr)
         self.query(shop, "CREATE TABLE orders (id serial); INSERT INTO orders DEFAULT VALUES")
 
         self.assertIn("database_url of user was set by hand", self.problems())
@@ -197,6 +199,12 @@ class Databases(unittest.TestCase):
         changes = "ALTER TABLE orders ADD note text; INSERT INTO orders DEFAULT VALUES; SELECT count(*) FROM orders"
         self.assertEqual(self.query(second, changes), "2")
         self.assertIn("password authentication failed", self.server.query(first).stderr)
+        configs = self.engine.stacks["my-shop"]["services"]["web"]["configs"]
+        self.assertIn(second.rpartition("=")[2], json.dumps(configs))
+        self.rotate("user", "-url=other", code=1)
+        for options, scheme in (["-url=plain"], "postgres:"), ([], "postgres:"), (["-url=verified"], "postgresql:"):
+            self.rotate("user", *options)
+            self.assertTrue(self.url("user").startswith(scheme) and self.query(self.url("user")), options)
 
         # The first step of a keeper that was frozen arrives late.
         late = self.server.psql(

@@ -373,13 +373,14 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         return tuple(datetime.datetime.fromisoformat(entry["ts"]) for entry in entries)
 
     def test_a_workers_endpoint_administers_nothing(self):
-        """Any process on a worker may use it."""
+        """Any process on a worker may use it. The endpoint of an etcd node is the operator's."""
         self.launch(1)
+        member, = self.nodes.values()
         worker, = self.launch_workers(1)
         until("the worker is well", worker.healthy)
 
-        def etcdctl(*words):
-            return subprocess.run(["etcdctl", f"--endpoints={worker.address}:2399", "--command-timeout=10s", *words], text=True,
+        def etcdctl(*words, node=worker):
+            return subprocess.run(["etcdctl", f"--endpoints={node.address}:2399", "--command-timeout=10s", *words], text=True,
                                   capture_output=True, timeout=30, env={"PATH": os.environ["PATH"]})
         for words in (("member", "add", "thief", "--peer-urls=https://127.0.0.9:2380"), ("snapshot", "save", f"{self.folder.name}/all.db"),
                       ("user", "add", "thief:secret"), ("defrag",)):
@@ -394,6 +395,9 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
             done = etcdctl(*words)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(local.get("a"), "1")
+        for words in (("endpoint", "health"), ("alarm", "list"), ("snapshot", "save", f"{self.folder.name}/all.db")):
+            done = etcdctl(*words, node=member)
+            self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_peers_accept_members_alone(self):
         """A worker's certificate is of the same CA, and opens the clients' port only."""

@@ -665,8 +665,8 @@ TEST_F(AppsController, ADeployAlsoWatchesCompositeAlarms) {
 }
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
-  Applications applications({loop_, clock_, files_, random_, fake_, client_, store_, etcd_, docker_, settings_, root_,
-                             log_, &groups_, &activity_, watch_});
+  Applications applications({loop_, clock_, files_, random_, fake_, fake_, client_, store_, etcd_, docker_, settings_,
+                             root_, log_, &groups_, &activity_, watch_});
   request("shop", "v1");
   loop_.run(applications.reconcile(true));
   loop_.run(settle());
@@ -710,8 +710,8 @@ class AppsDamage : public AppsController {
   AppsReport lead() {
     fake_.etcd.clear();  // its copy would make up for a deleted record
     fake_.bucket.erase(kAppsReport.key);
-    Applications applications({loop_, clock_, files_, random_, fake_, client_, store_, etcd_, docker_, settings_, root_,
-                               log_, &groups_, &activity_, watch_});
+    Applications applications({loop_, clock_, files_, random_, fake_, fake_, client_, store_, etcd_, docker_, settings_,
+                               root_, log_, &groups_, &activity_, watch_});
     for (int pass = 0; pass < 4; ++pass) {
       loop_.run(applications.reconcile(pass == 0));
       loop_.run(settle());

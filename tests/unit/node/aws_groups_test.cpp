@@ -77,6 +77,17 @@ TEST_F(AwsGroupsTest, LetsTheInstanceGoByTheHookThatHoldsIt) {
     EXPECT_THAT(network_.requests().back().body, HasSubstr(part));
 }
 
+TEST_F(AwsGroupsTest, AReleaseCountsOnlyIfNoHookIsStillToCome) {
+  answer_with_hooks();
+  network_.answer(400, "<ErrorResponse><Error><Code>ValidationError</Code></Error></ErrorResponse>");
+  EXPECT_FALSE(*loop_.run(hook_.try_release()));
+  answer_with_hooks();
+  answer("CompleteLifecycleAction", "");
+  EXPECT_TRUE(*loop_.run(hook_.try_release()));
+  answer("DescribeLifecycleHooks", "<LifecycleHooks/>");
+  EXPECT_TRUE(*loop_.run(hook_.try_release()));
+}
+
 TEST_F(AwsGroupsTest, AHookThatHasRunOutIsNoError) {
   answer_with_hooks();
   network_.answer(

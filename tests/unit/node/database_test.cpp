@@ -54,6 +54,7 @@ class FakeWorld final : public DurableStore, public DatabaseEffects, public Log 
     urls[app] = describe_url(app, std::to_string(++requests), url);
     co_return Status<UrlWriteError>();
   }
+  Task<Status<>> store_roots() override { co_return Status<>(); }
   Task<Result<DatabaseServer>> find_server() override {
     ++lookups;
     if (!has_server) co_return Failure{"no server."};

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
+#include "compose/https_label.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/versions/package.h"
@@ -78,17 +79,51 @@ TEST(Https, RefusesWhatCannotBeServed) {
 
 TEST(Https, AHostIsInTheCertificateAndBelongsToOneApplication) {
   const auto checked = [](const char* label, const char* domain, const char* settings = "{}") {
-    return refusal(check_certificate(public_web(label, in_web(settings))->composition, domain));
+    return refusal(check_certificate(public_web(label, in_web(settings))->composition, {domain, {"eu.example.net"}}));
   };
-  EXPECT_EQ(checked("example.com:1,a.example.com:1", "example.com"), "");
+  EXPECT_EQ(checked("example.com:1,a.example.com/api:1,a.eu.example.net:1", "example.com"), "");
   for (const char* label : {"a.b.example.com:1", "myexample.com:1", "example.com.org:1"})
     EXPECT_THAT(checked(label, "example.com"), HasSubstr("The certificate is for")) << label;
+  EXPECT_THAT(checked("example.com:1", "example.com", R"({"deploy": {"labels": {"terrace.https.redirect": "a.org"}}})"),
+              HasSubstr("can't have the host a.org"));
+  EXPECT_THAT(checked("example.com:1", "example.com", R"({"deploy": {"labels": {"terrace.https.timeout": "61s"}}})"),
+              HasSubstr("https_idle_timeout"));
   EXPECT_THAT(checked("example.com:1", ""), HasSubstr("has no HTTPS"));
   EXPECT_THAT(checked("", "example.com", R"({"ports": ["9981:80"]})"), HasSubstr("can't publish port 9981"));
   EXPECT_EQ(checked("", "", R"({"ports": ["9981:80"]})"), "");
   const Composition composition = public_web("example.com:1")->composition;
   EXPECT_EQ(refusal(check_hosts_are_free("shop", composition, {{"example.com", "shop"}})), "");
   EXPECT_THAT(refusal(check_hosts_are_free("shop", composition, {{"example.com", "blog"}})), HasSubstr("blog has it"));
+}
+
+TEST(Https, APathOrARedirectBelongsToTheApplicationOfItsHost) {
+  Json web = docker_service("shop", "web", "example.com:1", 1);
+  web["Spec"]["Labels"].update({{"terrace.https.redirect", "www.example.com"}, {"terrace.https.timeout", "5m"}});
+  const Routes routes =
+      routes_of(Json::array({web, docker_service("shop", "api", "example.com/Api/v1:2", 2),
+                             docker_service("blog", "web", "example.com/login:3,www.example.com/a:3", 3)}));
+  EXPECT_EQ(routes, (Routes{{"example.com", {"shop", {{"web", 1}}, "", 300}},
+                            {"example.com/Api/v1", {"shop", {{"api", 2}}}},
+                            {"www.example.com", {"shop", {}, "example.com"}}}));
+  EXPECT_EQ(*parse_routes(routes_text(routes)), routes);
+  EXPECT_EQ(Json::parse(routes_text(routes))["hosts"].size(), 1U) << "older proxies know no others";
+  EXPECT_THAT(
+      refusal(check_hosts_are_free("blog", public_web("example.com/a:1")->composition, {{"example.com", "shop"}})),
+      HasSubstr("shop has it"));
+}
+
+TEST(Https, APathHasOnlyCharactersThatAreTextInTheProxy) {
+  for (int byte = 0; byte < 256; ++byte) {
+    const std::string character(1, static_cast<char>(byte));
+    const bool is_plain =
+        (byte < 128 && std::isalnum(byte) != 0) || std::string("-_./").find(character) != std::string::npos;
+    EXPECT_EQ(compose::is_route_name("a.org/x" + character + "y"), is_plain) << byte;
+  }
+  for (const char* label : {"a.org//a:1", "a.org/..:1", "a.org/a/./b:1", "a.org:1/a", "/a:1", "a.org/*:1"})
+    EXPECT_FALSE(compose::parse_https_label(label).ok()) << label;
+  for (const auto& [label, name] : {std::pair("A.org./Api/ : 1", "a.org/Api"), std::pair("a.org/:1", "a.org"),
+                                    std::pair("a.org/.well-known:1", "a.org/.well-known")})
+    EXPECT_EQ(compose::parse_https_label(label)->front().name, name);
 }
 
 TEST(Https, TheOlderApplicationKeepsAHostAndARenamedServiceSharesIt) {

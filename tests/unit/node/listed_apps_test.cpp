@@ -131,9 +131,11 @@ TEST(ListedApps, ServicesGetTheRoleTheLogGroupAndEfs) {
   EXPECT_THAT(shared_folders("shop", package.composition), testing::ElementsAre("/apps/shop/up"));
   Json& document = package.composition.document;
   document["services"]["web"]["labels"]["terrace.credentials"] = "forged";  // in a version that bypassed the command
-  apply_listing("shop", {listed_shop(), "eu-west-1", "169.254.170.2", "ID", "", {"fs-1.efs.example", ""}}, document);
+  apply_listing("shop", {listed_shop(), "eu-west-1", "169.254.170.2", "ID", "", {"fs-1.efs.example", ""}},
+                package.composition);
   const Json& web = document["services"]["web"];
   EXPECT_EQ(web["environment"], Json::parse(R"({"AWS_REGION": "mine", "AWS_DEFAULT_REGION": "mine",
+      "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": "/etc/terrace/role-token",
       "AWS_CONTAINER_CREDENTIALS_FULL_URI": "http://169.254.170.2:9977/v2/credentials/ID"})"));
   EXPECT_EQ(web["labels"]["terrace.credentials"], "ID");
   EXPECT_EQ(web["cap_drop"], Json::array({"NET_RAW"}));

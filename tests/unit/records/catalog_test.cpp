@@ -39,7 +39,8 @@ TEST(Catalog, StoredBytesStay) {
   expect_same_bytes(kMarker, kMemberReport, kMemberProblems, kEtcdReport, kBackupRequest, kUpgradeRequest, kMachines,
                     kSwarmObject, kApplyRequest, kRepairs, kRollNotice, kEtcdRoll, kRoleRoll, kClusterLease,
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
-                    kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kRotationRequest, kDataBook, kDataRequest);
+                    kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
+                    kDataRequest);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

@@ -100,6 +100,8 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
   Flags flags("apps secret rotate [options] NAME database_url",
               "Gives the database of an application a new password, deploys it, and waits until the old one no longer "
               "works.");
+  std::string form;
+  flags.text("url", &form, "FORM", "Change the form of the URL: verified, or plain as older agents wrote it.");
   AppsCommand command(context, flags);
   command.add_wait_flags();
   if (auto code = parse_names(context, command, arguments)) return *code;
@@ -107,8 +109,11 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
   if (command.rest[1] != node::kDatabaseSecret)
     return context.fail(fmt::format("Only {} can be rotated", node::kDatabaseSecret),
                         fmt::format("To change another secret, run \"terrace apps secret set {} KEY\".", app));
+  if (!form.empty() && form != "verified" && form != "plain")
+    return context.fail("Invalid value for -url", "The forms are verified and plain.");
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    const cluster::Rotation rotation = TRY(cluster::request_rotation(apps, app));
+    const std::optional<bool> verified = form.empty() ? std::nullopt : std::optional(form == "verified");
+    const cluster::Rotation rotation = TRY(cluster::request_rotation(apps, app, verified));
     if (command.detach) {
       if (command.json) context.print_json({{"name", app}, {"request", rotation.request}});
       apps.reporter.say("Requested. If the rotation fails, \"terrace apps\" says why.");

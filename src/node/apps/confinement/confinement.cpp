@@ -21,9 +21,10 @@ using Json = nlohmann::json;
 
 // A rendering has these of terrace's labels. The leader alone sets the others, on services that it treats specially.
 constexpr const char* kServiceLabels =
-    "alarm backup deploy dns_opt fingerprint held https idle lock login migration needs rebalance registry-error "
-    "schedule selinux timeout version watch";
+    "alarm backup deploy dns_opt fingerprint held https https.redirect https.timeout idle lock login migration needs "
+    "rebalance registry-error schedule selinux timeout version watch";
 constexpr const char* kLocalLogDrivers = "json-file local journald none";
+constexpr const char* kOfAnother = " of another application";
 constexpr const char* kContainer = "TaskTemplate.ContainerSpec";
 
 bool is_among(const std::string& word, const std::string& words) {
@@ -74,7 +75,7 @@ std::string forbidden_image(const ListedApp& listed, const Json& value) {
   if (!value.is_string() || matches(value, kId)) return "the image " + shown(value);
   const auto& image = value.get_ref<const std::string&>();
   if (listed.is_in_cluster_registry(image) && image.substr(0, image.find_first_of(":@")) != listed.repository)
-    return "the image " + image + " of another application";
+    return "the image " + image + kOfAnother;
   return {};
 }
 
@@ -169,6 +170,11 @@ class Confinement {
  private:
   Status<AppProblem> allowed(const std::string& subject, const std::string& forbidden) const {
     if (forbidden.empty()) return {};
+    if (forbidden.starts_with("the image ") && forbidden.ends_with(kOfAnother))
+      return Failure{
+          AppProblem{fmt::format("{} can't use {}", subject, forbidden),
+                     fmt::format("Tag the image for {}'s own repository, {}, and push it there. It keeps its digest.",
+                                 app_, listing_.app.repository)}};
     return Failure{AppProblem{fmt::format("{} can't use {}", subject, forbidden),
                               fmt::format("The application {} is confined. Remove that setting, or set host_access = "
                                           "true for it under applications in cluster.tfvars.",

@@ -26,7 +26,7 @@ Status<AppProblem> check_listed(const std::string& app, const Composition& compo
   if (!is_confined(listed)) return {};
   const Listing listing{*listed, "region", "address", "id", "", {"file-system", ""}};
   Composition trial = composition;
-  apply_listing(app, listing, trial.document);
+  apply_listing(app, listing, trial);
   SecretVersions secrets;
   for (const auto& [key, secret] : trial.secrets) secrets[secret.parameter] = "1";
   return admit_rendering(app, listing, TRY(render(app, "trial", std::move(trial), {}, secrets)));

@@ -141,14 +141,19 @@ Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded
                            record.credentials_id,
                            parts_.client.config().endpoint_url,
                            *storage};
-  apply_listing(app, *loaded.listing, loaded.composition.document);
+  if (loaded.listed->database) {
+    const Result<Stored<DatabaseRoots>> roots = co_await kDatabaseRoots.read(parts_.store);
+    if (!roots.ok()) co_return Failure{retryable(roots.error().message)};
+    loaded.listing->database_roots = roots->value.value_or(DatabaseRoots()).pem;
+  }
+  apply_listing(app, *loaded.listing, loaded.composition);
   co_return Status<DeploymentError>();
 }
 
 Status<DeploymentError> AppDeployment::check_hosts(const std::string& app, const Composition& composition) const {
   std::map<std::string, std::string> owners;
   for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) owners[host] = route.app;
-  Status<AppProblem> checked = check_certificate(composition, parts_.stacks.domain);
+  Status<AppProblem> checked = check_certificate(composition, parts_.stacks.https);
   if (checked.ok()) checked = check_hosts_are_free(app, composition, owners);
   if (!checked.ok()) return Failure{permanent(checked.error())};
   return {};

@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
+#include "base/duration.h"
 #include "base/json_fields.h"
 #include "compose/https_label.h"
 #include "node/apps/tasks/placement.h"
@@ -22,6 +24,25 @@ constexpr Duration kUpdateStartDelay = std::chrono::seconds(5);  // Docker start
 std::vector<compose::PublicHost> hosts_in(const Json& labels) {
   Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(text_at(labels, compose::kHttpsLabel));
   return hosts.ok() ? std::move(*hosts) : std::vector<compose::PublicHost>();
+}
+
+std::vector<std::string> redirects_in(const Json& labels) {
+  if (hosts_in(labels).empty()) return {};
+  return compose::parse_redirect_label(text_at(labels, compose::kRedirectLabel)).value_or({});
+}
+
+// Returns the hosts without their paths, also those that redirect.
+std::set<std::string> host_names_in(const Json& labels) {
+  std::set<std::string> names;
+  for (const compose::PublicHost& host : hosts_in(labels)) names.insert(compose::host_part(host.name));
+  for (const std::string& host : redirects_in(labels)) names.insert(host);
+  return names;
+}
+
+// In seconds; 0 without the label.
+uint64_t route_timeout_in(const Json& labels) {
+  const Duration timeout = parse_duration(text_at(labels, compose::kHttpsTimeoutLabel)).value_or(Duration{0});
+  return static_cast<uint64_t>(std::max<int64_t>(whole_seconds(timeout), 0));
 }
 
 bool is_public(const Json& service) {
@@ -57,11 +78,23 @@ Routes routes_of(const Json& services) {
     if (is_public(service)) by_age.emplace(aws::timestamp_at(service, "CreatedAt"), &service);
   }
   Routes routes;
+  std::map<std::string, std::string> owners;  // by host
   for (const auto& [created, service] : by_age) {
-    const std::string app = text_at(spec_labels(*service), kStackLabel);
-    for (const compose::PublicHost& host : hosts_in(spec_labels(*service))) {
-      Route& route = routes.try_emplace(host.name, Route{app, {}}).first->second;
-      if (route.app == app) route.ports[name_in_stack(*service)] = host.port;
+    const Json& labels = spec_labels(*service);
+    const std::string app = text_at(labels, kStackLabel);
+    const auto owns = [&](const std::string& name) {
+      return owners.emplace(compose::host_part(name), app).first->second == app;
+    };
+    const std::vector<compose::PublicHost> hosts = hosts_in(labels);
+    for (const compose::PublicHost& host : hosts) {
+      if (!owns(host.name)) continue;
+      Route& route = routes[host.name];
+      route.ports[name_in_stack(*service)] = host.port;
+      route = {app, route.ports, "", std::min(route_timeout_in(labels), kMaxRouteTimeout)};
+    }
+    // While a deploy turns a redirect round, the host that has tasks goes first.
+    for (const std::string& host : redirects_in(labels)) {
+      if (owns(host)) routes.try_emplace(host, Route{app, {}, compose::host_part(hosts.front().name)});
     }
   }
   return routes;
@@ -73,24 +106,38 @@ bool has_public_services(const Composition& composition) {
   });
 }
 
-bool is_in_certificate(const std::string& host, const std::string& domain) {
-  return !domain.empty() && (host == domain || host.substr(host.find('.') + 1) == domain);
+bool has_route_options(const Composition& composition) {
+  return std::ranges::any_of(object_at(composition.document, "services"), [](const Json& service) {
+    const Json& labels = object_at(object_at(service, "deploy"), "labels");
+    return labels.contains(compose::kRedirectLabel) || labels.contains(compose::kHttpsTimeoutLabel) ||
+           text_at(labels, compose::kHttpsLabel).find('/') != std::string::npos;
+  });
 }
 
-Status<AppProblem> check_certificate(const Composition& composition, const std::string& domain) {
+Status<AppProblem> check_certificate(const Composition& composition, const HttpsSettings& https) {
+  const uint64_t idle_timeout = https.idle_timeout.value_or(60);
   for (const auto& [name, service] : object_at(composition.document, "services").items()) {
-    for (const compose::PublicHost& host : hosts_in(object_at(object_at(service, "deploy"), "labels"))) {
-      if (domain.empty())
+    const Json& labels = object_at(object_at(service, "deploy"), "labels");
+    for (const std::string& host : host_names_in(labels)) {
+      if (https.domain.empty())
         return Failure{
             AppProblem{fmt::format("{} is public, and the cluster has no HTTPS", name),
                        "Set domain and public_https = true in cluster.tfvars, and run \"terrace up https\"."}};
-      if (!is_in_certificate(host.name, domain))
-        return Failure{AppProblem{fmt::format("{} can't have the host {}", name, host.name),
-                                  fmt::format("The certificate is for {0} and *.{0}. Use one of these.", domain)}};
+      if (!https.covers(host))
+        return Failure{AppProblem{fmt::format("{} can't have the host {}", name, host),
+                                  fmt::format("The certificate is for {}. Use one of these, or add a domain to "
+                                              "more_domains in cluster.tfvars.",
+                                              https.names_text())}};
+      if (route_timeout_in(labels) > idle_timeout)
+        return Failure{AppProblem{
+            fmt::format("{} can't have a timeout of {} seconds", name, route_timeout_in(labels)),
+            fmt::format("The load balancer closes a quiet connection after {} seconds. Raise https_idle_timeout in "
+                        "cluster.tfvars, to {} at most, and run \"terrace up https\".",
+                        idle_timeout, kMaxRouteTimeout)}};
     }
     const std::set<int> published = published_ports(service, "tcp");
     for (const int port : {kProxyPort, kProxyHealthPort}) {
-      if (!domain.empty() && published.contains(port))
+      if (!https.domain.empty() && published.contains(port))
         return Failure{AppProblem{fmt::format("{} can't publish port {}/tcp", name, port),
                                   "The workers use it for HTTPS. Publish another port; the container's can stay."}};
     }
@@ -101,10 +148,10 @@ Status<AppProblem> check_certificate(const Composition& composition, const std::
 Status<AppProblem> check_hosts_are_free(const std::string& app, const Composition& composition,
                                         const std::map<std::string, std::string>& owners) {
   for (const auto& [name, service] : object_at(composition.document, "services").items()) {
-    for (const compose::PublicHost& host : hosts_in(object_at(object_at(service, "deploy"), "labels"))) {
-      const auto owner = owners.find(host.name);
+    for (const std::string& host : host_names_in(object_at(object_at(service, "deploy"), "labels"))) {
+      const auto owner = owners.find(host);
       if (owner != owners.end() && owner->second != app)
-        return Failure{AppProblem{fmt::format("{} can't have the host {}", name, host.name),
+        return Failure{AppProblem{fmt::format("{} can't have the host {}", name, host),
                                   fmt::format("The application {} has it. Use another host.", owner->second)}};
     }
   }

@@ -10,6 +10,7 @@
 #include "node/apps/compat/compose.h"
 #include "node/apps/tasks/tasks.h"
 #include "node/proxy/routes.h"
+#include "records/settings.h"
 
 namespace terrace::node {
 
@@ -21,12 +22,12 @@ bool restarts_unnoticed(const nlohmann::json& service);
 
 bool has_public_services(const Composition& composition);
 
-// Returns whether the certificate of the stack https is valid for a host.
-bool is_in_certificate(const std::string& host, const std::string& domain);
+// Returns whether it has a path, a redirect or a timeout, which older agents don't know.
+bool has_route_options(const Composition& composition);
 
-// Fails if a host of `composition` is outside the certificate, or if it publishes a port of the proxies. `domain` is
-// empty while HTTPS is off.
-Status<AppProblem> check_certificate(const Composition& composition, const std::string& domain);
+// Fails if a host of `composition` is outside the certificate, if a timeout is over the load balancer's, or if it
+// publishes a port of the proxies.
+Status<AppProblem> check_certificate(const Composition& composition, const HttpsSettings& https);
 // Fails if another application has a host of `composition`. `owners` has the application of each host.
 Status<AppProblem> check_hosts_are_free(const std::string& app, const Composition& composition,
                                         const std::map<std::string, std::string>& owners);

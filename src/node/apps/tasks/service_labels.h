@@ -4,7 +4,7 @@
 namespace terrace::node {
 
 inline constexpr const char* kStackLabel = "com.docker.stack.namespace";  // Docker's own
-inline constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";  // Docker's own, of a container
+inline constexpr const char* kTaskIdLabel = "com.docker.swarm.task.id";   // Docker's own, of a container
 inline constexpr const char* kVersionLabel = "terrace.version";
 inline constexpr const char* kDeployLabel = "terrace.deploy";
 inline constexpr const char* kFingerprintLabel = "terrace.fingerprint";  // only of services with local volumes

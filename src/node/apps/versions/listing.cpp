@@ -3,10 +3,12 @@
 #include <array>
 
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "base/json_fields.h"
 #include "compose/labels.h"
 #include "compose/stack.h"
+#include "node/database/database_url.h"
 #include "node/repair/volume_watch.h"
 #include "node/swarm/role_endpoint.h"
 
@@ -17,6 +19,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kOptionsHashLength = 8;
+constexpr const char* kRoleTokenFile = "/etc/terrace/role-token";
 
 std::string shared_folder(const std::string& app, const std::string& volume) {
   return fmt::format("/apps/{}/{}", app, volume);
@@ -28,7 +31,24 @@ void set_pair(Json& pairs, const std::string& name, const std::string& value) {
   if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
 }
 
-void add_role(const Listing& listing, Json& service) {
+// Gives a service a file of the leader's.
+void add_file(Composition& composition, Json& service, const std::string& key, const std::string& path,
+              const std::string& text) {
+  composition.configs[key] = text;
+  composition.document["configs"][key] = Json::object();
+  if (Json& configs = service["configs"]; configs.is_null() || configs.is_array())
+    configs.push_back({{"source", key}, {"target", path}});
+}
+
+bool has_database_url(const Composition& composition, const Json& service) {
+  return std::ranges::any_of(list_at(service, "secrets"), [&](const Json& entry) {
+    const auto secret =
+        composition.secrets.find(entry.is_string() ? entry.get<std::string>() : text_at(entry, "source"));
+    return secret != composition.secrets.end() && secret->second.parameter == kDatabaseSecret;
+  });
+}
+
+void add_role(const Listing& listing, Composition& composition, Json& service) {
   Json& environment = service["environment"];
   constexpr std::array kNames = {"AWS_DEFAULT_REGION", "AWS_REGION"};  // boto3 reads only the first
   std::string region = listing.region;
@@ -38,6 +58,9 @@ void add_role(const Listing& listing, Json& service) {
   }
   set_pair(environment, "AWS_CONTAINER_CREDENTIALS_FULL_URI",
            credentials_url(listing.role_address, listing.credentials_id));
+  // Several libraries take an address that is not loopback only with a token file, as on EKS. The URI has the secret.
+  set_pair(environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", kRoleTokenFile);
+  add_file(composition, service, "terrace-token", kRoleTokenFile, "terrace");
   set_pair(service["labels"], kCredentialsLabel, listing.credentials_id);
   // With raw sockets, a task could read the credentials of its neighbors on the node's bridge.
   if (listing.app.host_access) return;
@@ -82,9 +105,12 @@ Json shared_volume_options(const std::string& app, const std::string& name, cons
       {"type", "nfs"}, {"device", ":" + folder}, {"o", fmt::format("addr={},{}", storage.file_system, kNfsOptions)}};
 }
 
-void apply_listing(const std::string& app, const Listing& listing, Json& document) {
+void apply_listing(const std::string& app, const Listing& listing, Composition& composition) {
+  Json& document = composition.document;
   for (Json& service : document["services"]) {
-    add_role(listing, service);
+    add_role(listing, composition, service);
+    if (!listing.database_roots.empty() && has_database_url(composition, service))
+      add_file(composition, service, "terrace-rds", kDatabaseRootsFile, listing.database_roots);
     add_logging(listing, service);
   }
   for (auto& [name, volume] : document["volumes"].items()) {

@@ -25,6 +25,7 @@ struct Listing {
   std::string credentials_id;  // with which the tasks ask there
   std::string logs_endpoint;   // empty for AWS's own
   SharedStorage storage;
+  std::string database_roots = {};  // PEM; empty if no URL of a database names them
 };
 
 // Returns the folders of the application's shared volumes, from the root of the storage.
@@ -34,7 +35,6 @@ std::vector<std::string> shared_folders(const std::string& app, const Compositio
 nlohmann::json awslogs_options(const Listing& listing);
 nlohmann::json shared_volume_options(const std::string& app, const std::string& name, const SharedStorage& storage);
 
-// Changes the document of a composition.
-void apply_listing(const std::string& app, const Listing& listing, nlohmann::json& document);
+void apply_listing(const std::string& app, const Listing& listing, Composition& composition);
 
 }  // namespace terrace::node

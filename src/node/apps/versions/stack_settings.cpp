@@ -29,8 +29,7 @@ Task<Result<StackSettings>> read_stack_settings(DurableStore& store) {
   if (!apps.ok()) co_return Failure{apps.error()};
   const Result<Stored<BackupSettings>> backups = co_await kBackupSettings.read(store);
   if (!backups.ok()) co_return Failure{backups.error()};
-  co_return StackSettings{https->value.value_or(HttpsSettings()).domain, apps->value.value_or(ListedApps()),
-                          backups->value};
+  co_return StackSettings{https->value.value_or(HttpsSettings()), apps->value.value_or(ListedApps()), backups->value};
 }
 
 Task<Status<>> StackSettingsCache::refresh(bool has_request) {

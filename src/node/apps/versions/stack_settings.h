@@ -17,7 +17,7 @@ inline constexpr const char* kDatabaseSecret = "database_url";
 std::string revision_of(const ListedApp& app);
 
 struct StackSettings {
-  std::string domain;  // of public HTTPS; empty while that is off
+  HttpsSettings https;
   std::map<std::string, ListedApp> applications = {};
   std::optional<BackupSettings> backups = {};
 
