@@ -40,6 +40,8 @@ class DocsTest(unittest.TestCase):
                 with self.subTest(document=str(document.relative_to(ROOT)), line=line):
                     self.assertIn(words[2], known)
                     name = f"{words[2]} {words[3]}" if f"{words[2]} {words[3]}" in known else words[2]
+                    deeper = " ".join([name, *words[4].split()[:1]])
+                    name = deeper if deeper in known else name
                     if name not in ("ssh", "lab"):  # these take another program's options, too
                         for option in re.findall(r"(?<=\s)--?([a-z][a-z-]*)", f" {words[3]}{words[4]}".partition(" -- ")[0]):
                             self.assertRegex(known[name], rf"(?m)^  -{option}\b")
