@@ -12,6 +12,7 @@ from moto.ec2.models.instance_types import INSTANCE_TYPES, InstanceTypeBackend
 
 from . import strict_policies
 from .calls import Call
+from .organization import Organization
 from .request import Request
 from .strict_conditions import aws, launched
 from .strict_models import Rejected
@@ -106,6 +107,7 @@ class Account:
     vcpu_quota: float | None = None
     first_launch_fails: bool = False
     rejected_databases: set[str] = dataclasses.field(default_factory=set)  # while RDS had no role
+    organization: Organization = dataclasses.field(default_factory=Organization)
 
     def make_new(self, free_plan: bool, pending_verification: bool) -> None:
         self.is_new = self.first_launch_fails = True
@@ -132,6 +134,7 @@ class Account:
 
     def check(self, call: Call, request: Request) -> None:
         """Raises AWS's error if this account cannot run the request."""
+        self.organization.check(call)
         if call.operation == "RunInstances":
             count = 0 if call.asked.get("DryRun") else call.asked["MinCount"]  # a dry run does not check the quota
             if rejection := self.launch_error(aws(call, "ec2"), launched(call).get("InstanceType", "m1.small"), count):
@@ -170,8 +173,10 @@ class Account:
         create_role(call, "rds")
 
     def answer(self, call: Call) -> dict[str, Any] | None:
-        """Returns the response to a request about the plan or the vCPU quota, which moto lacks. Otherwise returns
-        None."""
+        """Returns the response to a request about the plan, the default key or the vCPU quota, which moto lacks.
+        Otherwise returns None."""
+        if call.operation == "GetEbsDefaultKmsKeyId":
+            return {"KmsKeyId": self.organization.disk_key or "alias/aws/ebs"}
         if call.operation == "GetAccountPlanState":
             return self.plan_state()
         if call.service != "service-quotas" or call.asked.get("QuotaCode") != VCPU_QUOTA["QuotaCode"]:

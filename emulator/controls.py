@@ -16,6 +16,7 @@ from .late_answers import LateAnswers
 from .launches import Launches
 from .load_balancers import LoadBalancers
 from .moto_more import publish_image
+from .public_dns import PUBLIC_DNS
 from .registry_tokens import RegistryTokens
 from .running_nodes import RunningNodes
 
@@ -28,6 +29,7 @@ class Controls:
         self.balancers = LoadBalancers(nodes) if nodes else None
         self.folder = nodes.parent if nodes else None
         self.databases: Databases | None = None
+        self.roots = b""
         self.tokens = RegistryTokens()
         self.tokens.install()
         self.alarms.install()
@@ -41,6 +43,9 @@ class Controls:
             "/new-account": self.new_account,
             "/verify-account": lambda _: setattr(self.account, "pending_verification", False),
             "/refuse-load-balancers": lambda state: setattr(self.account, "refuses_load_balancers", state != "off"),
+            "/organization": self.account.organization.set_rules,
+            "/public-dns": PUBLIC_DNS.set_records,
+            "/rds-roots": self.rds_roots,
             "/late-answers": lambda state: setattr(self.late, "enabled", state != "off"),
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),
@@ -64,6 +69,10 @@ class Controls:
         if self.folder:
             self.databases = Databases(address)
             registry.start(self.folder / "ecr", address, self.tokens)
+
+    def rds_roots(self, pem: str) -> bytes:
+        self.roots = pem.encode() or self.roots
+        return self.databases.server.roots() if self.databases and self.databases.server else self.roots
 
     def set_console(self, argument: str) -> None:
         instance, _, output = argument.partition("=")

@@ -1,6 +1,7 @@
 """The certificates of the lab's servers. A CA of the lab signs them, and `terrace lab exec` makes curl trust it."""
 
 import datetime
+import ipaddress
 import pathlib
 
 from cryptography import x509
@@ -13,6 +14,10 @@ CA_NAME = "terrace lab"
 
 def name_of(text: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, text)])
+
+
+def general_name(text: str) -> x509.GeneralName:
+    return x509.IPAddress(ipaddress.ip_address(text)) if text.replace(".", "").isdigit() else x509.DNSName(text)
 
 
 class Authority:
@@ -32,6 +37,6 @@ class Authority:
     def issue(self, names: list[str]) -> bytes:
         """Returns a certificate for these names, followed by its key."""
         key = ec.generate_private_key(ec.SECP256R1())
-        certificate = self.sign("server", key, x509.SubjectAlternativeName([x509.DNSName(each) for each in names]))
+        certificate = self.sign("server", key, x509.SubjectAlternativeName(map(general_name, names)))
         plain = serialization.NoEncryption()
         return certificate + key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, plain)

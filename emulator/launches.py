@@ -21,6 +21,7 @@ from moto.ec2.utils import parse_user_data
 from moto.iam.models import iam_backends
 
 from .account import Account
+from .organization import UNUSABLE_KEY
 from .patching import around, operation_of
 
 POLLS_BETWEEN_RETRIES = 5
@@ -92,6 +93,8 @@ class Launches:
         """Returns the StatusMessage if a launch of `count` instances would fail."""
         if self.failure:
             return self.failure
+        if self.account.organization.disk_key:
+            return UNUSABLE_KEY
         found = self.account.launch_error(group.ec2_backend, instance_type_of(group), count)
         return found and (
             f"Could not launch On-Demand Instances. {found[0]} - {found[1]} Launching EC2 instance failed."

@@ -7,13 +7,14 @@ from typing import Any
 
 from cryptography import x509
 from moto import settings
-from moto.acm.models import AWSCertificateManagerBackend
+from moto.acm.models import AWSCertificateManagerBackend, CertBundle
 from moto.core.responses import ActionResult, EmptyResult
 from moto.elb.models import ELBBackend, FakeListener
 from moto.iam.responses import IamResponse
 from moto.route53.models import route53_backends
 
 from .patching import around, operation_of
+from .public_dns import PUBLIC_DNS, plain
 
 
 def metadata(certificate: Any) -> dict[str, Any]:
@@ -111,9 +112,19 @@ def validate_by_records() -> None:
             }
             options = certificate.describe()["Certificate"]["DomainValidationOptions"]
             needed = [each["ResourceRecord"] for each in options]
+            if PUBLIC_DNS.outside is not None:
+                names = [plain(each["Name"]) for each in needed]
+                present = {(name, plain(value)) for name in names for value in PUBLIC_DNS.resolve(name, "CNAME")}
             if all((each["Name"].rstrip("."), each["Value"].rstrip(".")) in present for each in needed):
-                certificate.status = "ISSUED"
+                is_allowed = all(PUBLIC_DNS.allows_amazon(each["DomainName"]) for each in options)
+                certificate.status = "ISSUED" if is_allowed else "FAILED"
         return certificate
+
+    @around(CertBundle, "describe")
+    def with_reason(describe: Any, certificate: Any) -> Any:
+        described = describe(certificate)
+        described["Certificate"] |= {"FailureReason": "CAA_ERROR"} if certificate.status == "FAILED" else {}
+        return described
 
 
 def keep_instance_protocols() -> None:

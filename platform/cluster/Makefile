@@ -10,10 +10,10 @@ ARGS    ?=
 STACKS := $(sort $(notdir $(patsubst %/,%,$(dir $(wildcard stacks/*/*.tf)))))
 ROLES  := $(filter etcd worker admiral,$(STACKS))
 
-# Without a target everything is built, after confirmation.
-.DEFAULT_GOAL := all
+# Without a target, etcd and the workers are built and the existing stacks are updated, after confirmation.
+.DEFAULT_GOAL := default
 VERBS := plan plan_destroy refresh destroy show output graph
-.PHONY: help init all create_all elb show graph status menu $(STACKS) \
+.PHONY: default help init all create_all elb show graph status menu $(STACKS) \
 	$(foreach verb,$(VERBS),$(addprefix $(verb)_,all elb $(STACKS))) \
 	$(addprefix upload_,$(ROLES)) $(addprefix roll_,$(ROLES)) $(addsuffix _ips,$(addprefix get_,$(ROLES))) \
 	get_vpc_id get_elb_names get_ami get_rds_passwords create_keypair destroy_keypair keypair_exists add_keypair \
@@ -44,6 +44,9 @@ init:
 
 # The names that stand for several stacks.
 stacks_of = $(patsubst elb,elb-ci elb-dockerhub,$(1))
+
+default:
+	$(TERRACE) up $(ARGS) existing $(filter worker,$(STACKS))
 
 create_all: all
 all elb $(STACKS):

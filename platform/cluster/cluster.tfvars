@@ -119,12 +119,28 @@ backups = "@BACKUPS@"
 # bills by the hour.
 # topology = "public"
 
+# The ARN of a policy that limits the cluster's IAM roles and users, if the account requires one.
+# permissions_boundary = null
+
 # The public DNS domain. Without it, DNS names exist only in the VPC, under internal_domain.
 # domain = "example.com"
+
+# The cluster creates a zone for the domain. If the domain is in use, name its Route 53 zone instead, or "external".
+# dns_zone = "example.com"
+
+# For a subdomain with a zone of its own: the Route 53 zone in which the cluster delegates it.
+# dns_parent_zone = null
 
 # If true, a public load balancer serves the applications that have the label terrace.https. This needs domain, and
 # costs about $27 a month.
 # public_https = false
+
+# Further domains with their zones, the names that point to the load balancer, a certificate of your own, and the
+# seconds for which a connection may be quiet. stacks/https/README.md explains them.
+# more_domains          = { "example.org" = "external" }
+# https_records         = ["*.example.com"]
+# https_certificate_arn = null
+# https_idle_timeout    = 60
 
 # The HAProxy image that workers run with public_https.
 # proxy_image = "public.ecr.aws/docker/library/haproxy:3.2-alpine"

@@ -1,5 +1,5 @@
 variable "domain" {
-  description = "Public DNS domain, such as example.com. With null, DNS names exist only in the VPC. After a change, run terrace certs renew, and give the registrar the new name servers. Changes a running cluster: with a roll."
+  description = "Public DNS domain, such as example.com. With null, DNS names exist only in the VPC. After a change, run terrace certs renew, and delegate the new domain. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

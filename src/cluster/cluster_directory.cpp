@@ -78,8 +78,14 @@ Status<> Directory::check_session_lock() {
   return require_no_session_lock(*this, cluster());
 }
 
-Result<std::vector<std::string>> Directory::select(const std::vector<std::string>& names, bool only,
-                                                   bool dependents) const {
+Result<std::vector<std::string>> Directory::select(std::vector<std::string> names, bool only, bool dependents) {
+  if (!has_stack(kExistingStacks) && std::erase(names, kExistingStacks) > 0) {
+    for (const std::string& stack : stacks_.order()) {
+      TRY(shown_unless(can_read(stack)));
+      if (was_created(stack)) names.push_back(stack);
+    }
+    if (names.empty()) return refuse("The cluster has no stack yet", "To create it, run \"terrace up worker\".");
+  }
   Checked<std::vector<std::string>> selected = stacks_.select(names, only, dependents);
   TRY(reporter.check(selected.diagnostics));
   // Backups need their bucket, and the policies and settings in iam. No stack reads that of the bucket, so that it can

@@ -15,6 +15,8 @@
 
 namespace terrace::cluster {
 
+inline constexpr const char* kExistingStacks = "existing";
+
 // Returns whether the directory has a cluster.tfvars and a folder stacks/.
 bool is_cluster_directory(FileSystem& files, const std::string& directory = ".");
 Error not_a_cluster();
@@ -38,9 +40,9 @@ class Directory : public Host {
   Diagnostics other_profile() const;
   // Fails while another user holds the session lock. Connects, unless the lock's bucket was never created.
   Status<> check_session_lock();
-  // Returns the named stacks, or all, with those that they need or that need them.
-  Result<std::vector<std::string>> select(const std::vector<std::string>& names, bool only,
-                                          bool dependents = false) const;
+  // Returns the named stacks, or all, with those that they need or that need them. Among the names, kExistingStacks
+  // stands for those that have been created.
+  Result<std::vector<std::string>> select(std::vector<std::string> names, bool only, bool dependents = false);
 
   const stacks::StackGraph& stacks() const { return stacks_; }
   bool has_stack(const std::string& stack) const { return stacks_.stacks().contains(stack); }

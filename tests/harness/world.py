@@ -99,6 +99,17 @@ class Moto:
         options = ["free-plan"] * free_plan + ["pending-verification"] * pending_verification
         ask(self.port, "/new-account?" + "&".join(options), self.host)
 
+    def set_organization(self, **rules):
+        """Lays the rules of emulator/organization.py on the account."""
+        ask(self.port, "/organization", self.host, json.dumps(rules).encode())
+
+    def set_public_dns(self, records):
+        """Sets the records outside of AWS, by name and type. Returns a value for TERRACE_DNS_SERVER."""
+        return json.loads(ask(self.port, "/public-dns", self.host, json.dumps(records).encode()))
+
+    def set_rds_roots(self, pem):
+        ask(self.port, "/rds-roots", self.host, pem)
+
     def verify_account(self):
         """Ends a pending verification."""
         ask(self.port, "/verify-account", self.host)

@@ -103,13 +103,18 @@ resource "aws_launch_template" "this" {
   }
 
   # Another key keeps the key pair's name. This tag makes it a new version, so that "terrace roll" replaces the nodes
-  # that still accept the old key.
+  # that still accept the old key. An organization that requires tags looks for them here, and not in the group.
   dynamic "tag_specifications" {
-    for_each = local.ssh_public_key == null ? [] : [regex("^\\s*\\S*\\s*\\S*", local.ssh_public_key)]
+    for_each = [
+      for tags in [merge(
+        length(setsubtract(keys(var.tags), ["Cluster", "Stack"])) == 0 ? {} : local.node_tags,
+        local.ssh_public_key == null ? {} : { SshKey = substr(sha256(regex("^\\s*\\S*\\s*\\S*", local.ssh_public_key)), 0, 16) },
+      )] : tags if length(tags) > 0
+    ]
 
     content {
       resource_type = "instance"
-      tags          = { SshKey = substr(sha256(tag_specifications.value), 0, 16) }
+      tags          = tag_specifications.value
     }
   }
 

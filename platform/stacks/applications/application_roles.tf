@@ -6,6 +6,7 @@ resource "aws_iam_role" "application" {
   path                 = "/"
   description          = "What application ${each.key} of cluster ${var.cluster_name} may do"
   max_session_duration = 3600
+  permissions_boundary = var.permissions_boundary
 
   assume_role_policy = jsonencode({
     Version = "2012-10-17"

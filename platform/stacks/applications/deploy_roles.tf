@@ -30,6 +30,7 @@ resource "aws_iam_role" "deploy" {
   path                 = "/"
   description          = "Deploys application ${each.key} of cluster ${var.cluster_name}"
   max_session_duration = 3600
+  permissions_boundary = var.permissions_boundary
 
   assume_role_policy = jsonencode({
     Version = "2012-10-17"

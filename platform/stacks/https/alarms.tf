@@ -72,7 +72,7 @@ resource "aws_cloudwatch_metric_alarm" "certificate" {
   alarm_description   = "ACM has not renewed the certificate of ${var.domain}, which expires within 21 days. Run \"terrace doctor\" in the directory of ${var.cluster_name}."
   namespace           = "AWS/CertificateManager"
   metric_name         = "DaysToExpiry"
-  dimensions          = { CertificateArn = aws_acm_certificate.this[0].arn }
+  dimensions          = { CertificateArn = local.certificate_arn }
   statistic           = "Minimum"
   period              = 86400
   evaluation_periods  = 1

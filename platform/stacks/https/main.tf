@@ -76,9 +76,7 @@ resource "aws_lb" "this" {
   subnets                    = local.vpc.subnet_ids["elb"]
   security_groups            = [aws_security_group.this[0].id]
   drop_invalid_header_fields = true
-
-  # The proxies keep an idle connection for 75 seconds. The load balancer must close it first.
-  idle_timeout = 60
+  idle_timeout               = var.https_idle_timeout
 
   lifecycle {
     precondition {
@@ -118,6 +116,9 @@ resource "aws_autoscaling_attachment" "workers" {
 
   autoscaling_group_name = data.terraform_remote_state.worker.outputs.autoscaling_group_name
   lb_target_group_arn    = aws_lb_target_group.workers[0].arn
+
+  # Without a listener, all targets are unused, and no new worker would count as ready.
+  depends_on = [aws_lb_listener.https]
 }
 
 resource "aws_lb_listener" "https" {
@@ -127,7 +128,7 @@ resource "aws_lb_listener" "https" {
   protocol          = "HTTPS"
   port              = 443
   ssl_policy        = "ELBSecurityPolicy-TLS13-1-2-2021-06"
-  certificate_arn   = aws_acm_certificate_validation.this[0].certificate_arn
+  certificate_arn   = local.certificate_arn
 
   default_action {
     type             = "forward"
@@ -159,8 +160,9 @@ resource "aws_s3_object" "settings" {
 
   bucket       = data.terraform_remote_state.s3.outputs.bucket_names["cloudinit"]
   key          = "etcd/settings/https.json"
-  content      = jsonencode({ domain = var.domain })
   content_type = "application/json"
+
+  content = jsonencode({ domain = var.domain, more_domains = keys(var.more_domains), idle_timeout = var.https_idle_timeout })
 
   override_provider {
     default_tags {

@@ -1,12 +1,29 @@
-# The certificate and the DNS records, for the domain and each name directly below it.
+# The certificate and the DNS records, for each domain and the names directly below it.
 locals {
+  domains  = var.public_https ? merge(var.more_domains, { (var.domain) = null }) : {}
+  external = [for name, zone in local.domains : name if coalesce(zone, var.dns_zone, "own") == "external"]
+
   # A state holds no output that is null.
   zone_id = lookup(data.terraform_remote_state.route53.outputs, "public_zone_id", null)
+  zone_ids = {
+    for name, zone in local.domains : name => zone == null ? local.zone_id : module.zone[name].id if !contains(local.external, name)
+  }
+  in_own_zone = [for name, zone in local.domains : name if zone == null && var.dns_zone == null]
 
-  # ACM asks for the same record for the domain and its wildcard.
-  validation = one([
-    for option in flatten(aws_acm_certificate.this[*].domain_validation_options) : option if option.domain_name == var.domain
-  ])
+  # In a zone that was there before, the domain itself may be a live site.
+  records = !var.public_https ? [] : var.https_records != null ? distinct(var.https_records) : concat(
+    local.in_own_zone, [for name in keys(local.zone_ids) : "*.${name}"]
+  )
+
+  requests_certificate = var.public_https && var.https_certificate_arn == null
+  certificate_arn      = local.requests_certificate ? aws_acm_certificate_validation.this[0].certificate_arn : var.https_certificate_arn
+
+  # ACM asks for the same record for a domain and its wildcard.
+  validations = {
+    for name in keys(local.domains) : name => one([
+      for option in flatten(aws_acm_certificate.this[*].domain_validation_options) : option if option.domain_name == name
+    ]) if local.requests_certificate
+  }
 }
 
 data "terraform_remote_state" "route53" {
@@ -17,11 +34,19 @@ data "terraform_remote_state" "route53" {
   }
 }
 
+module "zone" {
+  source   = "../../modules/existing-zone"
+  for_each = { for name, zone in local.domains : name => zone if zone != null && zone != "external" }
+
+  zone   = each.value
+  domain = each.key
+}
+
 resource "aws_acm_certificate" "this" {
-  count = local.count
+  count = local.requests_certificate ? 1 : 0
 
   domain_name               = var.domain
-  subject_alternative_names = ["*.${var.domain}"]
+  subject_alternative_names = concat(keys(var.more_domains), [for name in keys(local.domains) : "*.${name}"])
   validation_method         = "DNS"
 
   lifecycle {
@@ -29,23 +54,31 @@ resource "aws_acm_certificate" "this" {
   }
 }
 
-# ACM renews the certificate for as long as this record exists.
+# ACM renews the certificate for as long as these records exist.
 resource "aws_route53_record" "validation" {
-  count = local.count
+  for_each = { for name in keys(local.zone_ids) : (name == var.domain ? "domain" : name) => name if local.requests_certificate }
 
-  zone_id = local.zone_id
-  name    = local.validation.resource_record_name
+  zone_id = local.zone_ids[each.value]
+  name    = local.validations[each.value].resource_record_name
   type    = "CNAME"
   ttl     = 300
-  records = [local.validation.resource_record_value]
+  records = [local.validations[each.value].resource_record_value]
+
+  # Another certificate for the domain has the same record.
+  allow_overwrite = contains(local.in_own_zone, each.value) ? null : true
 }
 
-# This waits until the domain is delegated to its zone: see "terrace doctor".
+moved {
+  from = aws_route53_record.validation[0]
+  to   = aws_route53_record.validation["domain"]
+}
+
+# "terrace up" first checks that the DNS lets ACM issue the certificate.
 resource "aws_acm_certificate_validation" "this" {
-  count = local.count
+  count = local.requests_certificate ? 1 : 0
 
   certificate_arn         = aws_acm_certificate.this[0].arn
-  validation_record_fqdns = [aws_route53_record.validation[0].fqdn]
+  validation_record_fqdns = length(local.external) > 0 ? null : [for record in aws_route53_record.validation : record.fqdn]
 
   timeouts {
     create = "20m"
@@ -53,15 +86,19 @@ resource "aws_acm_certificate_validation" "this" {
 }
 
 resource "aws_route53_record" "public" {
-  for_each = var.public_https ? { domain = var.domain, wildcard = "*.${var.domain}" } : {}
+  for_each = { for name in local.records : lookup({ (var.domain) = "domain", "*.${var.domain}" = "wildcard" }, name, name) => name }
 
-  zone_id = local.zone_id
-  name    = each.value
-  type    = "A"
+  zone_id         = local.zone_ids[contains(keys(local.zone_ids), each.value) ? each.value : regex("\\.(.*)", each.value)[0]]
+  name            = each.value
+  type            = "A"
+  allow_overwrite = var.https_records == null ? null : true
 
   alias {
     name                   = aws_lb.this[0].dns_name
     zone_id                = aws_lb.this[0].zone_id
     evaluate_target_health = false
   }
+
+  # A live name changes over only when the load balancer can serve it.
+  depends_on = [aws_autoscaling_attachment.workers]
 }

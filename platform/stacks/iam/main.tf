@@ -251,6 +251,7 @@ resource "aws_iam_role" "node" {
   path                 = "/"
   description          = "What ${each.key} nodes of cluster ${var.cluster_name} may do"
   max_session_duration = 3600
+  permissions_boundary = var.permissions_boundary
 
   assume_role_policy = jsonencode({
     Version = "2012-10-17"
@@ -286,9 +287,10 @@ resource "aws_iam_instance_profile" "node" {
 resource "aws_iam_user" "deployment" {
   count = var.deployment_user ? 1 : 0
 
-  name          = "${var.cluster_name}-deployment"
-  path          = "/"
-  force_destroy = false
+  name                 = "${var.cluster_name}-deployment"
+  path                 = "/"
+  force_destroy        = false
+  permissions_boundary = var.permissions_boundary
 }
 
 resource "aws_iam_user_policy" "deployment" {

@@ -1,11 +1,11 @@
 output "domain" {
-  description = "Domain of the public zone; null without one."
-  value       = one(aws_route53_zone.public[*].name)
+  description = "Domain whose records are in the public zone; null without one."
+  value       = one(concat(aws_route53_zone.public[*].name, [for zone in module.existing : var.domain]))
 }
 
 output "public_zone_id" {
-  description = "Id of the public zone; null without a domain."
-  value       = one(aws_route53_zone.public[*].zone_id)
+  description = "Id of the public zone; null without one."
+  value       = one(concat(aws_route53_zone.public[*].zone_id, module.existing[*].id))
 }
 
 output "private_zone_id" {
@@ -19,6 +19,6 @@ output "private_domain" {
 }
 
 output "name_servers" {
-  description = "Name servers of the public zone, to enter at the registrar; empty without a domain."
+  description = "Name servers of the cluster's own public zone, to which the domain must be delegated; empty without one."
   value       = length(aws_route53_zone.public) == 0 ? [] : aws_route53_zone.public[0].name_servers
 }

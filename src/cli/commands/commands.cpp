@@ -7,6 +7,7 @@
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
+#include "cluster/cluster_directory.h"
 #include "cluster/values.h"
 #include "hcl/scanner.h"
 
@@ -221,7 +222,8 @@ bool names_stacks(Context& context, const Command& command, const Arguments& arg
   constexpr std::array<std::string_view, 5> kOnStacks = {"plan", "apply", "destroy", "refresh", "import"};
   if (arguments.empty() || std::find(kOnStacks.begin(), kOnStacks.end(), command.name) == kOnStacks.end()) return false;
   const std::string& last = arguments.back();
-  return last == "all" || (hcl::is_identifier(last) && has_configuration(context, cluster + "/stacks/" + last));
+  return last == "all" || last == terrace::cluster::kExistingStacks ||
+         (hcl::is_identifier(last) && has_configuration(context, cluster + "/stacks/" + last));
 }
 
 // Returns whether the arguments end like those of "terrace import ADDRESS ID". The name of a stack has no dot.

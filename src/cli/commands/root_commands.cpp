@@ -295,7 +295,7 @@ int plan_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("plan [options]",
               "Shows the changes that an apply would make, without making them. In a cluster directory: plan [options] "
-              "[STACK...|all].");
+              "[STACK...|existing|all].");
   run.add_to(flags, true, false);
   flags.text("generate-config-out", &run.generated, "PATH",
              "Write the missing configuration for the objects in import blocks to this file.");
@@ -317,7 +317,7 @@ int apply_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("apply [options] [PLAN]",
               "Creates or updates infrastructure according to the configuration or to a saved plan. Shows the plan and "
-              "asks for approval first. In a cluster directory: apply [options] [STACK...|all|PLAN].");
+              "asks for approval first. In a cluster directory: apply [options] [STACK...|existing|all|PLAN].");
   run.add_to(flags, true, true);
   run.add_data_loss_to(flags);
   Arguments rest;
@@ -338,7 +338,7 @@ int destroy_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("destroy [options]",
               "Destroys all infrastructure in the state. Shows the plan and asks for approval first. In a cluster "
-              "directory: destroy [options] [STACK...|all].");
+              "directory: destroy [options] [STACK...|existing|all].");
   run.add_to(flags, true, true);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;

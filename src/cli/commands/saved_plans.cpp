@@ -11,7 +11,9 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/views/plan_view.h"
+#include "cluster/cluster_directory.h"
 #include "cluster/edits/data_loss.h"
+#include "cluster/edits/name_changes.h"
 #include "cluster/run/cluster_plan.h"
 #include "cluster/run/local_files.h"
 #include "json_format/plan_json.h"
@@ -136,7 +138,8 @@ Diagnostics conflicting_option_error(const std::string& option) {
 
 bool names_file(Context& context, const std::string& argument) {
   if (argument.find('/') != std::string::npos && !context.files.exists(argument + "/.")) return true;
-  if (argument == "all" || has_configuration(context, "stacks/" + argument)) return false;
+  if (argument == "all" || argument == cluster::kExistingStacks || has_configuration(context, "stacks/" + argument))
+    return false;
   const Result<FileInfo, FileError> info = context.files.info(argument);
   return info ? !info->is_directory : argument.find('.') != std::string::npos;
 }
@@ -204,8 +207,10 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
                             saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s))));
   context.print(text + total_text(context, plans));
   // The volumes are on the nodes, which `apply` asks.
-  context.show(cluster::loss_warnings(
-      {.objects = cluster::data_losses(plans), .vanished = cluster::vanished_holders(plans)}, saved.flags.destroy));
+  context.show(cluster::loss_warnings({.objects = cluster::data_losses(plans),
+                                       .vanished = cluster::vanished_holders(plans),
+                                       .names = cluster::deleted_names_warnings(plans)},
+                                      saved.flags.destroy));
   return 0;
 }
 

@@ -57,7 +57,8 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
   Signals signals(context);
-  if (flags.out == "all" || (!flags.out.empty() && has_configuration(context, "stacks/" + flags.out)))
+  if (flags.out == "all" || flags.out == cluster::kExistingStacks ||
+      (!flags.out.empty() && has_configuration(context, "stacks/" + flags.out)))
     return context.fail("Invalid value for -out",
                         fmt::format("\"terrace apply {0}\" would mean the stacks, not the plan. Choose another name, "
                                     "such as {0}.tfplan.",
@@ -141,7 +142,7 @@ int up_command(Context& context, const Arguments& arguments) {
   constexpr Duration kNotGiven = Duration::min();
   Duration timeout = kNotGiven;
   Flags flags(
-      "up [options] [STACK...|all]",
+      "up [options] [STACK...|existing|all]",
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
       "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
       "the swarm has formed. After an interruption, run the same command again to continue.");

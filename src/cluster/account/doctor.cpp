@@ -9,15 +9,17 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "aws/provider/values.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/shell.h"
 #include "cluster/account/alarms.h"
 #include "cluster/account/doctor_capacity.h"
-#include "cluster/account/https.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/data_requests.h"
 #include "cluster/images.h"
+#include "cluster/names/domains.h"
 
 namespace terrace::cluster {
 
@@ -40,6 +42,31 @@ bool is_denied(const aws::ApiError& error) {
   if (error.code == "PendingVerification" || error.code == "OptInRequired" || error.code == "Blocked") return false;
   return error.status == 403 || error.code.find("Unauthorized") != std::string::npos ||
          error.code.find("AccessDenied") != std::string::npos;
+}
+
+// Returns the tags that a stack gives its resources.
+Json trial_tags(const Values& values, const std::string& stack, const std::vector<std::string>& resource_types) {
+  Json tags = values.all.contains("tags") ? aws::to_json(values.all.at("tags")) : Json();
+  tags.update({{"Cluster", values.name}, {"Stack", stack}, {"Name", values.name + "-" + stack}});
+  Json list = Json::array(), specifications = Json::array();
+  for (const auto& [key, value] : tags.items()) list.push_back({{"Key", key}, {"Value", value}});
+  for (const std::string& type : resource_types) specifications.push_back({{"ResourceType", type}, {"Tags", list}});
+  return specifications;
+}
+
+// An organization's policies must judge it like the launch template of modules/node-group.
+Json trial_launch(const Values& values, const std::string& role, const std::string& type, const std::string& image) {
+  const Json disk = {{"DeviceName", "/dev/xvda"},
+                     {"Ebs", {{"VolumeType", "gp3"}, {"Encrypted", true}, {"DeleteOnTermination", true}}}};
+  return {
+      {"DryRun", true},
+      {"MinCount", 1},
+      {"MaxCount", 1},
+      {"InstanceType", type},
+      {"ImageId", image},
+      {"MetadataOptions", {{"HttpEndpoint", "enabled"}, {"HttpTokens", "required"}, {"HttpPutResponseHopLimit", 1}}},
+      {"BlockDeviceMappings", Json::array({disk})},
+      {"TagSpecifications", trial_tags(values, role, {"instance", "volume"})}};
 }
 
 class Examination {
@@ -73,6 +100,7 @@ class Examination {
     co_await vcpu_quotas();
     co_await names();
     co_await other_trails();
+    co_await disk_key();
     co_await domain();
     co_await recipients();
     co_await applications();
@@ -354,14 +382,13 @@ class Examination {
     };
     std::vector<Trial> trials;
     Json vpc = {{"DryRun", true}, {"CidrBlock", "10.10.0.0/16"}};
-    vpc["TagSpecifications"][0]["ResourceType"] = "vpc";
-    vpc["TagSpecifications"][0]["Tags"][0] = {{"Key", "Cluster"}, {"Value", values_.name}};
+    vpc["TagSpecifications"] = trial_tags(values_, "vpc", {"vpc"});
     trials.push_back({"vpc", "ec2", "CreateVpc", std::move(vpc)});
     const std::map<std::string, std::set<std::string>> desired = desired_types();
     for (const auto& [type, roles] : desired) {
       const std::string image = images_[architecture_of_type(type)];
       if (image.empty() || rejected_types_.contains(type)) continue;
-      Json launch = {{"DryRun", true}, {"MinCount", 1}, {"MaxCount", 1}, {"InstanceType", type}, {"ImageId", image}};
+      Json launch = trial_launch(values_, *roles.begin(), type, image);
       trials.push_back({roles.begin()->c_str(), "ec2", "RunInstances", std::move(launch)});
     }
     trials.push_back({"etcd", "autoscaling", "DescribeAutoScalingGroups", Json::object()});
@@ -385,7 +412,11 @@ class Examination {
       const bool is_dry_run = trial.params.contains("DryRun");
       const aws::ApiResult response = co_await call(trial.service, trial.operation, std::move(trial.params));
       if (response || response.error().code == "DryRunOperation") ++tried;
-      if (!response && is_denied(response.error()))
+      if (!response && response.error().message.find("service control policy") != std::string::npos)
+        found(Finding::Level::kError, "permissions", "a policy of the account's organization denies " + operation,
+              "If it requires tags, set them as tags in cluster.tfvars. Otherwise ask the organization's "
+              "administrators.");
+      else if (!response && is_denied(response.error()))
         denied.insert(operation);
       else if (!type.empty())
         judge_dry_run("launching a " + type, desired.at(type), response);
@@ -484,10 +515,29 @@ class Examination {
   }
 
   Task<void> domain() {
-    if (!stacks_.contains("https")) co_return;
-    const std::string name = values_.text("domain");
-    Finding finding = co_await examine_delegation(backend_, values_.name, name, look_up_name_servers);
-    findings_.push_back(std::move(finding));
+    if (!stacks_.contains("route53") && !stacks_.contains("https")) co_return;
+    const Resolver resolver = resolver_for(backend_);
+    std::vector<Finding> findings = co_await examine_domains(backend_, values_, resolver);
+    for (Finding& each : findings) {
+      // Without HTTPS, nothing waits for the delegation.
+      if (!stacks_.contains("https") && each.level != Finding::Level::kError) continue;
+      if (each.level == Finding::Level::kError) each.level = level_for({"route53"});
+      found(each.level, "domain", each.text, each.level == Finding::Level::kOk ? "" : each.fix);
+    }
+  }
+
+  // Auto Scaling may use another key than AWS's only if the key's policy says so.
+  Task<void> disk_key() {
+    if (groups_.empty()) co_return;
+    const aws::ApiResult response = co_await call("ec2", "GetEbsDefaultKmsKeyId", Json::object());
+    if (!response)
+      co_return found(Finding::Level::kWarning, "disks",
+                      "Cannot read the account's default key for EBS: " + response.error().describe(), kPolicy);
+    const std::string key = text_at(*response, "KmsKeyId");
+    if (key.ends_with("alias/aws/ebs")) co_return;
+    found(Finding::Level::kWarning, "disks", "the account's default key for EBS is " + key,
+          "No node starts unless the key's policy lets the role AWSServiceRoleForAutoScaling use the key and create "
+          "grants.");
   }
 
   Task<void> recipients() {
@@ -499,7 +549,10 @@ class Examination {
     const std::vector<std::string> waiting = unconfirmed_addresses(values_.texts("alarm_emails"), **confirmed);
     if (waiting.empty()) co_return found(Finding::Level::kOk, "alarms", "all addresses have confirmed");
     found(Finding::Level::kWarning, "alarms", fmt::format("not confirmed: {}", fmt::join(waiting, ", ")),
-          "Open the link in the mail from AWS Notifications. To send it again, run \"terrace up alarms\".");
+          fmt::format("Open the link in the mail from AWS Notifications. To send it again, run:\n  aws sns subscribe "
+                      "--region {}{} --topic-arn {} --protocol email --notification-endpoint {}",
+                      backend_.region(), values_.profile.empty() ? "" : " --profile " + shell_word(values_.profile),
+                      alarm_topic_arn(backend_, values_.name), shell_word(waiting.front())));
   }
 
   Task<void> applications() {

@@ -6,17 +6,10 @@
 #include <vector>
 
 #include "aws/provider/backend.h"
+#include "cluster/finding.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
-
-struct Finding {
-  enum class Level : uint8_t { kOk, kWarning, kError };
-  Level level = Level::kOk;
-  std::string name;  // "quota"
-  std::string text;  // the observation
-  std::string fix;   // the advice; empty if no action is needed
-};
 
 // Checks the account and region of `backend`. `stacks` are to be applied, and `created` are those that already exist. A
 // quota or account plan that blocks only `optional` stacks is a warning instead of an error. `zones` are those that

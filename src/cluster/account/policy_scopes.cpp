@@ -59,7 +59,8 @@ constexpr std::string_view kReadersKeys =
 
 // What lists resources or shows their settings, beside Describe* and List*.
 constexpr std::string_view kOtherDescriptions =
-    "acm:GetCertificate ec2:GetSecurityGroupsForVpc freetier:GetAccountPlanState route53:GetChange route53:GetDNSSEC "
+    "acm:GetCertificate ec2:GetEbsDefaultKmsKeyId "
+    "ec2:GetSecurityGroupsForVpc freetier:GetAccountPlanState route53:GetChange route53:GetDNSSEC "
     "route53:GetHostedZone s3:ListAllMyBuckets servicequotas:GetAWSDefaultServiceQuota servicequotas:GetServiceQuota "
     "sts:GetCallerIdentity";
 

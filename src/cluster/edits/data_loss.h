@@ -28,6 +28,7 @@ struct Losses {
   std::vector<DataLoss> vanished = {};  // deleted outside of terrace
   NodeVolumes moved = {};               // instead of being lost
   std::vector<SmallerGroup> smaller = {};
+  Diagnostics names = {};  // warnings about zones and records
 
   bool deletes_data() const { return !objects.empty() || !volumes.empty(); }
   bool empty() const { return !deletes_data() && vanished.empty(); }

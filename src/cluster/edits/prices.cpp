@@ -97,7 +97,8 @@ class Calculator {
   double cost_of(const std::string& stack) {
     const bool is_private = values_.text("topology", "public") == "private";
     if (stack == "vpc") return is_private ? kHours * (kNatHour + kAddressHour) : 0;
-    if (stack == "route53") return values_.text("domain").empty() ? kZoneMonth : 2 * kZoneMonth;
+    if (stack == "route53")
+      return values_.text("domain").empty() || !values_.text("dns_zone").empty() ? kZoneMonth : 2 * kZoneMonth;
     if (stack == "elb-ci" || (stack == "elb-dockerhub" && has_certificate_)) return balancer_cost(kBalancerHour);
     if (stack == "https" && values_.flag("public_https"))
       return balancer_cost(kApplicationBalancerHour) +

@@ -73,9 +73,15 @@ std::string way_forward(const stacks::StackGraph& stacks, const std::vector<Stac
            !data_holder(object.stack, object.resource.type).empty();
   });
   if (loses_data) return kNewClusterAdvice;
+  std::vector<std::string> again = taken_down;
+  std::erase_if(again, [&](const std::string& stack) {
+    return std::ranges::none_of(
+        objects, [&](const StackObject& each) { return each.stack == stack && each.before.is_object(); });
+  });
   return fmt::format(
-      "To apply the change, first destroy the stacks that use these objects:\n  terrace down {}\n  terrace up all",
-      joined(users, " "));
+      "To apply the change, first destroy the stacks that use these objects:\n  terrace down {}\n  terrace up existing "
+      "{}",
+      joined(users, " "), joined(again, " "));
 }
 
 }  // namespace

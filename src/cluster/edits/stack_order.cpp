@@ -15,19 +15,6 @@ bool builds_something(const plan::Plan& plan, const plan::Node& step) {
   return step.step == plan::Step::kCreate || step.step == plan::Step::kUpdate;
 }
 
-// Returns, by step, whether it is one of `steps` or one that they wait for.
-std::vector<bool> with_needs(const plan::ExecutionGraph& graph, std::vector<uint32_t> steps) {
-  std::vector<bool> marked(graph.size());
-  while (!steps.empty()) {
-    const uint32_t step = steps.back();
-    steps.pop_back();
-    if (marked[step]) continue;
-    marked[step] = true;
-    steps.insert(steps.end(), graph.needs(step).begin(), graph.needs(step).end());
-  }
-  return marked;
-}
-
 // Returns the step that deletes the old object of a change that removes one.
 uint32_t deletion_step(const plan::Plan& plan, const plan::ResourceChange& change) {
   const std::vector<plan::Node>& steps = plan.graph.nodes();
@@ -65,6 +52,18 @@ bool end_in_time(const Plans& plans, const Use& use, const std::vector<bool>& ca
 }
 
 }  // namespace
+
+std::vector<bool> with_needs(const plan::ExecutionGraph& graph, std::vector<uint32_t> steps) {
+  std::vector<bool> marked(graph.size());
+  while (!steps.empty()) {
+    const uint32_t step = steps.back();
+    steps.pop_back();
+    if (marked[step]) continue;
+    marked[step] = true;
+    steps.insert(steps.end(), graph.needs(step).begin(), graph.needs(step).end());
+  }
+  return marked;
+}
 
 std::vector<bool> final_deletions(const plan::Plan& plan) {
   std::vector<uint32_t> building;

@@ -29,6 +29,8 @@ struct Ordering {
 // `stacks` lists each stack after those that it depends on.
 Ordering order_stacks(const Plans& plans, const std::vector<std::string>& stacks, const std::vector<Use>& uses);
 
+// Returns, by step, whether it is one of `steps` or one that they wait for.
+std::vector<bool> with_needs(const plan::ExecutionGraph& graph, std::vector<uint32_t> steps);
 // Returns, by step, whether no create or update waits for it. These are deletions, and the reads of `check` blocks.
 std::vector<bool> final_deletions(const plan::Plan& plan);
 

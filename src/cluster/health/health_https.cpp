@@ -5,7 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "node/apps/tasks/public_services.h"
+#include "compose/https_label.h"
+#include "records/settings.h"
 
 namespace terrace::cluster {
 
@@ -13,6 +14,12 @@ namespace {
 
 void judge_targets(const std::map<std::string, TargetHealth>& targets, const std::vector<Machine>& machines,
                    std::vector<Problem>& problems) {
+  if (are_unused(targets)) {
+    problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "https_missing", "The cluster has no HTTPS",
+                        "The load balancer has no listener for the workers yet. It may lack its certificate.",
+                        "terrace up https"});
+    return;
+  }
   std::vector<std::string> unhealthy;
   bool has_healthy = false;
   for (const auto& [instance, health] : targets) {
@@ -41,18 +48,19 @@ void judge_targets(const std::map<std::string, TargetHealth>& targets, const std
 }
 
 void judge_hosts(const AppsReport& report, std::vector<Problem>& problems) {
+  const HttpsSettings https{report.domain.value_or(""), report.more_domains.value_or(std::vector<std::string>())};
   for (const AppReport& app : report.applications) {
     std::vector<std::string> outside;
     for (const std::string& host : app.hosts()) {
-      if (!node::is_in_certificate(host, report.domain.value_or(""))) outside.push_back(host);
+      if (!https.covers(compose::host_part(host))) outside.push_back(host);
     }
     if (outside.empty()) continue;
-    const bool is_off = report.domain.value_or("").empty();
+    const bool is_off = https.domain.empty();
     problems.push_back(
         {Problem::Level::kWarning, HealthArea::kApplications, "app_not_public",
          fmt::format("The application {} can't be reached at {}", app.name, joined(outside)),
          is_off ? std::string("The cluster has no HTTPS. Set public_https, or remove the label terrace.https.")
-                : fmt::format("The certificate is for {0} and *.{0}. Change the label terrace.https.", *report.domain),
+                : fmt::format("The certificate is for {}. Change the label terrace.https.", https.names_text()),
          "terrace apps status " + app.name});
   }
 }

@@ -97,7 +97,7 @@ class AwsRollEffects final : public RollEffects {
     const HttpsTargets targets = TRY(cluster_.call("Reading the targets of the load balancer",
                                                    read_https_targets(cluster_.aws(), cluster_.values.name, group)));
     std::optional<std::vector<std::string>> routed;
-    if (!targets) return routed;
+    if (!targets || are_unused(*targets)) return routed;
     routed.emplace();
     for (const auto& [instance, health] : *targets) {
       if (health.state == "healthy") routed->push_back(instance);

@@ -5,11 +5,13 @@
 
 #include <fmt/format.h>
 
+#include "cluster/edits/name_changes.h"
 #include "cluster/edits/refusals.h"
 #include "cluster/edits/uses.h"
 #include "cluster/etcd/etcd_versions.h"
 #include "cluster/fixed_values.h"
 #include "cluster/may_change.h"
+#include "cluster/run/certificate_wait.h"
 #include "cluster/state_values.h"
 #include "lang/members.h"
 
@@ -125,6 +127,16 @@ Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const
   diagnostics.append(refuse_renamed_database(plans));
   diagnostics.append(refuse_storage_change(directory.stacks(), plans));
   if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(directory, plans));
+  if (!diagnostics.has_errors()) {
+    const Result<Diagnostics> names = review_new_names(directory, plans);
+    // The warnings come with those about data.
+    if (!names.ok() || names->has_errors()) diagnostics.append(names.ok() ? *names : plan_unchecked(names.error()));
+  }
+  // The stack https asks ACM in the midst of its apply.
+  if (plans.contains("https") && !steps_before_certificate_wait(*plans.at("https")).empty()) {
+    if (const Status<> connected = directory.connect(); !connected.ok())
+      diagnostics.append(plan_unchecked(connected.error()));
+  }
   const bool concerns_nodes = any_change(plans, may_concern_nodes);
   const auto is_removal = [](const plan::Plan&, const plan::ResourceChange& change) { return removes(change); };
   if (diagnostics.has_errors() || (!concerns_nodes && !any_change(plans, is_removal))) return {{}, diagnostics};

@@ -102,6 +102,7 @@ class StacksRun : public providers::SiblingOutputs {
   Task<void> delete_first(std::string name);
   Task<void> apply_one(std::string name);
   Task<bool> apply_stack(std::string name, StackRun& run);
+  Task<bool> request_certificate(std::string name, StackRun& run);
   Task<bool> run_steps(std::string name, apply::Options options);
   Task<bool> wait_for_users(std::string name);
   Task<bool> plan_again(std::string name, StackRun& run);

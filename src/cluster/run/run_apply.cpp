@@ -6,6 +6,7 @@
 
 #include "cluster/edits/applied_values.h"
 #include "cluster/edits/protections.h"
+#include "cluster/run/certificate_wait.h"
 #include "cluster/run/run.h"
 #include "plan/approval.h"
 
@@ -149,6 +150,12 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     bool as_shown = co_await plan_again(name, run);
     if (!as_shown) co_return false;
   }
+  const bool waits_for_certificate =
+      name == "https" && !steps_before_certificate_wait(run.operation->run().plan()).empty();
+  if (waits_for_certificate) {
+    const bool may_wait = co_await request_certificate(name, run);
+    if (!may_wait) co_return false;
+  }
   if (!plan::applyable(run.operation->run().plan())) {
     // What the refresh found is saved all the same.
     apply::Options silent;
@@ -170,7 +177,26 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     options.held = final_deletions(run.operation->run().plan());
     options.resume = [this, name] { return wait_for_users(name); };
   }
-  co_return co_await run_steps(name, std::move(options));
+  const bool applied = co_await run_steps(name, std::move(options));
+  if (applied || !waits_for_certificate || interrupt_->requested) co_return applied;
+  const Diagnostics needs = co_await check_certificate_wait(directory_, run.operation->session().state(), true);
+  tell(name, needs);
+  co_return false;
+}
+
+// Creates the certificate and its records, and nothing that is billed. Returns whether ACM can issue it.
+Task<bool> StacksRun::request_certificate(std::string name, StackRun& run) {
+  apply::Options options;
+  options.held = steps_before_certificate_wait(run.operation->run().plan());
+  options.held.flip();
+  const bool requested = co_await run_steps(name, std::move(options));
+  if (!requested) co_return false;
+  const Diagnostics checked = co_await check_certificate_wait(directory_, run.operation->session().state(), false);
+  tell(name, checked);
+  if (!checked.has_errors()) co_return co_await plan_again(name, run);
+  run.outcome = counts_text(run) + ", the rest not started. ";
+  run.outcome_errors = checked;
+  co_return false;
 }
 
 // Runs the steps that `options` selects. Sets the outcome, unless more steps are to follow.
@@ -182,6 +208,8 @@ Task<bool> StacksRun::run_steps(std::string name, apply::Options options) {
   apply::ApplyResult result = co_await apply_steps(name, std::move(options));
   tell(name, result.diagnostics);
   const bool failed = result.diagnostics.has_errors() || result.interrupted || !result.skipped.empty();
+  result.added += run.added;
+  result.changed += run.updated;
   result.destroyed += run.destroyed;
   run.added = result.added;
   run.updated = result.changed;

@@ -82,7 +82,7 @@ std::string listed_compose_file(const SelftestApp& app, bool has_database) {
   std::string test = R"(wget -qO- "$$AWS_CONTAINER_CREDENTIALS_FULL_URI" | grep -q SecretAccessKey)";
   Json file = Json::object();
   if (has_database) {
-    test += " && grep -q ^postgres:// /run/secrets/database_url";
+    test += " && grep -q ^postgresql:// /run/secrets/database_url";
     task["secrets"] = Json::array({"database_url"});
     file["secrets"]["database_url"]["external"] = true;
   }

@@ -16,6 +16,7 @@
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
 #include "node/apps/versions/stack_settings.h"
+#include "node/etcd/membership.h"
 
 namespace terrace::cluster {
 
@@ -261,7 +262,9 @@ CheckResult SelftestChecks::replace(const std::string& role) {
   if (!terminated) return failed(terminated.error());
   const int64_t started_s = now_s();
   std::optional<CheckResult> unread;
-  const bool has_left = *poll(id + " to leave the cluster", kHookTimeout, [&] {
+  // etcd's agent extends the hook while it waits for its successor.
+  const Duration limit = role == "etcd" ? kHookTimeout + node::Policy{}.extend_limit : kHookTimeout;
+  const bool has_left = *poll(id + " to leave the cluster", limit, [&] {
     unread = read_nodes(role, nodes);
     return unread || std::ranges::none_of(nodes, [&](const Node& node) {
              return node.id == id && node.lifecycle != "Terminating:Proceed" && node.lifecycle != "Terminated";
@@ -269,7 +272,7 @@ CheckResult SelftestChecks::replace(const std::string& role) {
   });
   if (unread) return *unread;
   if (!has_left)
-    return failed(fmt::format("{} did not complete its lifecycle hook in five minutes", id),
+    return failed(fmt::format("{} did not complete its lifecycle hook in {}", id, elapsed_text(limit)),
                   last_lines(cluster_.run({"nodes", "-console", id}).output, 40, ""));
   const int64_t left_s = now_s() - started_s;
   if (auto failure = wait_until_healthy()) return *failure;

@@ -12,6 +12,7 @@
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/account/doctor.h"
+#include "cluster/names/domains.h"
 #include "cluster/state_values.h"
 #include "cluster/states/moved_states.h"
 #include "cluster/value_checks.h"
@@ -124,6 +125,11 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
            cluster::examine_account(*opened.value, access.values(), std::set<std::string>(names.begin(), names.end()),
                                     std::move(created), std::move(optional), std::move(zones))))
     findings.push_back(std::move(finding));
+  if (std::ranges::count(names, "https") > 0) {
+    for (cluster::Finding& finding : cluster::examine_external_records(access.values(), access.state("https"),
+                                                                       cluster::resolver_for(*opened.value), false))
+      findings.push_back(std::move(finding));
+  }
   if (const std::optional<cluster::MovedStates> moved =
           cluster::find_moved_states(access, cluster::MoveSearch::kDefaultBucket))
     findings.push_back({Level::kWarning, "states", moved->summary, moved->cause + " " + moved->advice});

@@ -191,7 +191,7 @@ class Down {
 // without resources. No configuration is written, so a cancelled run leaves nothing that a later `up` would act on.
 int with_folderless_stacks(Context& context, const Arguments& names, const std::function<int(Context&)>& destroy) {
   const auto has_folder = [&](const std::string& name) {
-    return name == "all" || has_configuration(context, "stacks/" + name);
+    return name == "all" || name == cluster::kExistingStacks || has_configuration(context, "stacks/" + name);
   };
   if (std::ranges::all_of(names, has_folder)) return destroy(context);
   ClusterAccess access(context);

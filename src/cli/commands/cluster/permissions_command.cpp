@@ -7,6 +7,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/account/operator_policy.h"
+#include "cluster/names/domains.h"
 #include "stacks/state_places.h"
 
 namespace terrace::cli {
@@ -21,9 +22,8 @@ cluster::PolicyNames names_of(const cluster::Directory& directory, std::vector<s
   const aws::Partition& partition = partitions.of_region(values.region);
   cluster::PolicyNames names{partition.id, partition.dns_suffix, values.region, values.allowed_account_ids,
                              values.name};
-  for (const char* variable : {"domain", "internal_domain"}) {
-    if (const std::string domain = values.text(variable); !domain.empty()) names.domains.push_back(domain);
-  }
+  for (const cluster::PublicDomain& domain : cluster::public_domains(values)) names.domains.push_back(domain.name);
+  if (const std::string domain = values.text("internal_domain"); !domain.empty()) names.domains.push_back(domain);
   names.state_bucket = stacks::written_place(directory.files).bucket;
   names.more = std::move(more);
   return names;

@@ -43,7 +43,7 @@ int upgrade_command(Context& context, const Arguments& arguments) {
     context.print(
         "\nUpgraded the directory. Next:\n"
         "  terrace permissions all    # print the operator's IAM policy, which may need new actions\n"
-        "  terrace plan all           # show the changes in AWS\n");
+        "  terrace plan existing      # show the changes in AWS\n");
     return 0;
   }
   return context.fail(

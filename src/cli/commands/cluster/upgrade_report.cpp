@@ -38,7 +38,7 @@ std::vector<std::string> consequences_of(const std::vector<FileChange>& changes)
   if (!new_stacks.empty()) notes.push_back(fmt::format("\"terrace up all\" will include {}.", joined(new_stacks)));
   if (changes_agent)
     notes.emplace_back(
-        R"(Running nodes keep their old agent until you run "terrace up all", then "terrace roll" for each role.)");
+        R"(Running nodes keep their old agent until you run "terrace up existing", then "terrace roll" for each role.)");
   return notes;
 }
 

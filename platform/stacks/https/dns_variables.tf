@@ -1,0 +1,1 @@
+../../shared/dns_variables.tf

@@ -1,0 +1,1 @@
+../../shared/boundary_variable.tf

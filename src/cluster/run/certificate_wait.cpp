@@ -1,0 +1,63 @@
+#include "cluster/run/certificate_wait.h"
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "cluster/edits/stack_order.h"
+#include "cluster/names/domains.h"
+#include "cluster/state_values.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// This machine's resolver may lag behind ACM's. An error counts as pending: the wait itself reports it.
+Task<bool> is_issued(aws::Backend& backend, const state::State& https) {
+  const auto certificates = objects_of_type(https, "aws_acm_certificate");
+  if (certificates.empty()) co_return false;
+  nlohmann::json params = {{"CertificateArn", text_at(certificates.front().second, "arn")}};
+  const aws::ApiResult described = co_await backend.client().call("acm", "DescribeCertificate", std::move(params));
+  co_return described&& text_at(object_at(*described, "Certificate"), "Status") == "ISSUED";
+}
+
+}  // namespace
+
+std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan) {
+  for (uint32_t step = 0; step < plan.graph.size(); ++step) {
+    const plan::Node& node = plan.graph.nodes()[step];
+    if (node.step != plan::Step::kCreate ||
+        plan.resource_of(plan.changes[node.subject]).address.type != "aws_acm_certificate_validation")
+      continue;
+    std::vector<bool> steps = with_needs(plan.graph, {step});
+    steps[step] = false;
+    return steps;
+  }
+  return {};
+}
+
+Task<Diagnostics> check_certificate_wait(Directory& directory, const state::State& https, bool has_waited) {
+  Diagnostics diagnostics;
+  const bool issued = co_await is_issued(directory.aws(), https);
+  if (issued) co_return diagnostics;
+  const Resolver resolver = resolver_for(directory.aws());
+  std::vector<Finding> findings = co_await examine_domains(directory.aws(), directory.values(), resolver);
+  for (Finding& each : examine_external_records(directory.values(), https, resolver, true))
+    findings.push_back(std::move(each));
+  std::string text;
+  bool must_stop = false;
+  for (const Finding& each : findings) {
+    const bool is_ok = each.level == Finding::Level::kOk;
+    must_stop = must_stop || (!is_ok && each.name == "domain");
+    if (!is_ok) text += fmt::format("- {}. {}\n", each.text, each.fix);
+    if (is_ok && has_waited && !each.fix.empty()) text += fmt::format("- {}\n", each.fix);
+  }
+  if (must_stop && !has_waited) {
+    diagnostics.error("ACM cannot issue the certificate yet",
+                      text + "\nThe certificate stays requested. When the DNS is ready, run the same command again.");
+  } else if (!text.empty()) {
+    diagnostics.warning("The certificate depends on the domain's DNS", text);
+  }
+  co_return diagnostics;
+}
+
+}  // namespace terrace::cluster

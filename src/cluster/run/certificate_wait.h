@@ -1,0 +1,18 @@
+// Keeps a run from waiting for a certificate that ACM can't issue until the domain's owner has acted.
+#pragma once
+
+#include <vector>
+
+#include "cluster/cluster_directory.h"
+#include "plan/plan.h"
+
+namespace terrace::cluster {
+
+// Returns, by step, whether the plan's wait for its certificate needs it. The result is empty if there is no such wait.
+std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan);
+
+// Returns an error that says what is missing, or a warning if DNS can't tell. `https` has the requested certificate. If
+// `has_waited`, returns only a warning with all that ACM needs.
+Task<Diagnostics> check_certificate_wait(Directory& directory, const state::State& https, bool has_waited);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,159 @@
+"""A cluster moves into domains and an account that are in use. The emulator plays the public DNS."""
+
+import json
+import re
+import unittest
+from typing import Any
+
+import cluster
+import world
+
+MAIL = "example.com.", "MX", "10 mail.example.net."
+SITE = "example.com.", "A", "203.0.113.9"
+
+
+class Case(unittest.TestCase):
+    def begin(self, *stacks: str, **values: str) -> None:
+        self.moto = world.Moto()
+        self.addCleanup(self.moto.close)
+        self.cluster = cluster.Cluster(self.moto.endpoint, "buckets_force_destroy = true\n", (*cluster.FIVE, *stacks))
+        self.addCleanup(self.cluster.close)
+        self.terrace, self.client = self.cluster.terrace, world.session(self.moto.endpoint)
+        self.set(**values)
+
+    def set(self, **values: str) -> None:
+        for name, value in values.items():
+            self.cluster.set(name, value)
+
+    def say(self, line: str, expect: int = 0) -> str:
+        return " ".join(self.terrace(*line.split(), expect=expect).split())
+
+
+class Domains(Case):
+    def setUp(self) -> None:
+        self.begin("route53", "https", domain='"example.com"', public_https="true")
+        self.route53 = self.client("route53")
+        self.outside: dict[str, Any] = {}
+        self.publish()
+
+    def publish(self, name: str = "unused.example", kind: str = "A", *values: str) -> None:
+        self.outside.setdefault(name.rstrip("."), {})[kind] = values
+        self.terrace.environment["TERRACE_DNS_SERVER"] = self.moto.set_public_dns(self.outside)
+
+    def zone_with(self, *records: tuple[str, str, str]) -> str:
+        made = self.route53.create_hosted_zone(Name="example.com", CallerReference="old")
+        for name, kind, value in records:
+            record = {"Name": name, "Type": kind, "TTL": 60, "ResourceRecords": [{"Value": value}]}
+            batch = {"Changes": [{"Action": "CREATE", "ResourceRecordSet": record}]}
+            self.route53.change_resource_record_sets(HostedZoneId=made["HostedZone"]["Id"], ChangeBatch=batch)
+        self.publish("example.com", "NS", *made["DelegationSet"]["NameServers"])
+        return str(made["HostedZone"]["Id"].rpartition("/")[2])
+
+    def records(self, zone: str) -> dict[tuple[str, str], Any]:
+        found = self.route53.list_resource_record_sets(HostedZoneId=zone)["ResourceRecordSets"]
+        return {(each["Name"].replace("\\052", "*"), each["Type"]): each for each in found}
+
+    def balancers(self) -> int:
+        return len(self.client("elbv2").describe_load_balancers()["LoadBalancers"])
+
+    def test_a_live_site_moves_and_its_mail_stays(self) -> None:
+        zone = self.zone_with(MAIL, SITE, ("www.example.com.", "CNAME", "old.example.net."))
+        before = self.records(zone)
+        for line in "doctor https", "up -auto-approve https":
+            self.assertIn(f'dns_zone = "{zone}"', self.say(line, 1))
+        self.assertEqual(self.cluster.states(), {})
+        self.set(dns_zone=f'"{zone}"')
+        self.say("up -auto-approve https")
+        self.assertEqual({key: value for key, value in self.records(zone).items() if key in before}, before)
+        self.assertIn(("*.example.com.", "A"), self.records(zone))
+
+        self.set(https_records='["www.example.com"]')
+        self.assertIn("www.example.com CNAME old.example.net", self.say("up -auto-approve -only https", 1))
+        self.set(https_records='["example.com", "*.example.com"]', more_domains='{ "eu.example.com" = null }')
+        self.assertIn("example.com A 203.0.113.9", self.say("up -auto-approve -only https"))
+        self.assertIn("AliasTarget", self.records(zone)[SITE[:2]])
+        (certificate,) = self.client("acm").list_certificates()["CertificateSummaryList"]
+        described = self.client("acm").describe_certificate(CertificateArn=certificate["CertificateArn"])
+        self.assertIn("*.eu.example.com", described["Certificate"]["SubjectAlternativeNames"])
+        self.say("plan -detailed-exitcode existing")
+
+        self.assertIn("These names stop resolving", self.say("down -auto-approve -force all"))
+        del before[SITE[:2]]
+        self.assertEqual(self.records(zone), before)
+
+    def test_a_subdomain_is_delegated_and_a_failed_certificate_is_replaced(self) -> None:
+        caa = "example.com.", "CAA", '0 issue "letsencrypt.org"'
+        zone = self.zone_with(MAIL, caa)
+        self.set(domain='"apps.example.com"', dns_parent_zone='"example.com"')
+        self.assertIn('example.com CAA 0 issue "amazon.com"', self.say("up -auto-approve https", 1))
+        self.assertEqual(self.balancers(), 0)
+        batch = {"Changes": [{"Action": "DELETE", "ResourceRecordSet": self.records(zone)[caa[:2]]}]}
+        self.route53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch=batch)
+        self.say("up -auto-approve -only https")
+        certificates = self.client("acm").list_certificates()["CertificateSummaryList"]
+        self.assertEqual([each["Status"] for each in certificates], ["ISSUED"])
+        self.assertIn("deletes the public zone apps.example.com", self.say("plan -destroy route53"))
+
+    def test_a_run_stops_until_the_owner_has_acted(self) -> None:
+        self.publish("example.com", "NS", "ns.example.net")
+        self.set(more_domains='{ "example.org" = "external" }')
+        said = self.say("up -auto-approve https", 1)
+        self.assertIn("example.com is delegated to ns.example.net", said)
+        self.assertEqual(self.balancers(), 0)
+        servers = json.loads(self.terrace("output", "-json", "route53", "name_servers"))
+        self.assertIn(servers[0], said)
+        self.publish("example.com", "NS", *servers)
+        stopped = self.say("up -auto-approve -only https", 1)
+        ((name, value),) = set(re.findall(r"(_\S+\.example\.org) CNAME (\S+)", stopped))
+        self.publish(name, "CNAME", value)
+        self.say("up -auto-approve -only https")
+        wildcard = json.loads(self.terrace("output", "-json", "https", "external_records"))[-1].split()
+        self.assertIn("*.example.org does not point to", self.say("doctor https"))
+        self.publish(*wildcard)
+        self.assertIn("*.example.org points to", self.say("doctor https"))
+
+        own = self.client("acm").request_certificate(DomainName="example.com", ValidationMethod="DNS")["CertificateArn"]
+        self.client("acm").describe_certificate(CertificateArn=own)
+        self.set(https_certificate_arn=f'"{own}"')
+        self.say("up -auto-approve -only https")
+        left = self.client("acm").list_certificates()["CertificateSummaryList"]
+        self.assertEqual([each["CertificateArn"] for each in left], [own])
+
+    def test_invalid_values(self) -> None:
+        for name, value in (
+            ("dns_zone", '"Example.com."'),
+            ("dns_parent_zone", '"example.com"'),
+            ("more_domains", '{ "example.org" = null }'),
+            ("more_domains", '{ "*.example.org" = "external" }'),
+            ("https_records", '["a.b.example.com"]'),
+            ("https_certificate_arn", '"arn:aws:acm:eu-west-1:123456789012:certificate/a"'),
+            ("https_idle_timeout", "4001"),
+        ):
+            self.set(**{name: value})
+            self.assertRegex(self.say("validate", 1), f"{name} (must|needs)")
+            self.set(**{name: "null"})
+
+
+class Rules(Case):
+    def test_the_first_cluster_comes_up_or_a_message_names_the_setting(self) -> None:
+        self.begin("admiral")
+        policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
+        boundary = self.client("iam").create_policy(PolicyName="b", PolicyDocument=json.dumps(policy))["Policy"]["Arn"]
+        rules = {"requires_imdsv2": True, "required_tag": "Team", "required_boundary": boundary}
+        self.moto.set_organization(**rules, disk_key="arn:aws:kms:us-west-2:123456789012:key/own")
+        said = self.say("doctor worker", 1)
+        for setting in "tags in cluster.tfvars", "AWSServiceRoleForAutoScaling":
+            self.assertIn(setting, said)
+        self.moto.set_organization(**rules)
+        self.set(tags='{ Team = "shop" }')
+        self.say("doctor worker")
+        self.say("up -auto-approve existing", 1)
+        self.assertIn("permissions_boundary", self.say("up -auto-approve worker", 1))
+        self.set(permissions_boundary=f'"{boundary}"')
+        self.say("up -auto-approve existing worker")
+        self.say("plan -detailed-exitcode existing")
+        self.say("plan -detailed-exitcode all", 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
