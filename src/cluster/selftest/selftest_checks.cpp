@@ -11,10 +11,12 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/account/https.h"
 #include "cluster/console.h"
 #include "cluster/emulation.h"
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
+#include "lang/quote.h"
 #include "node/apps/versions/stack_settings.h"
 #include "node/etcd/membership.h"
 
@@ -26,6 +28,32 @@ using Json = nlohmann::json;
 
 constexpr Duration kCheckPoll = std::chrono::seconds(2);
 constexpr Duration kHookTimeout = std::chrono::minutes(5);  // of the platform's lifecycle hooks
+
+// Goes into the stack route53, which `down` destroys after the stack https.
+constexpr const char* kImportedCertificate = R"(resource "tls_private_key" "selftest" {{
+  algorithm = "RSA"
+}}
+
+resource "tls_self_signed_cert" "selftest" {{
+  private_key_pem       = tls_private_key.selftest.private_key_pem
+  dns_names             = ["{0}"]
+  allowed_uses          = ["digital_signature", "key_encipherment", "server_auth"]
+  validity_period_hours = 24
+
+  subject {{
+    common_name = "{0}"
+  }}
+}}
+
+resource "aws_acm_certificate" "selftest" {{
+  private_key      = tls_private_key.selftest.private_key_pem
+  certificate_body = tls_self_signed_cert.selftest.cert_pem
+}}
+
+output "selftest_certificate" {{
+  value = aws_acm_certificate.selftest.arn
+}}
+)";
 
 CheckResult passed(std::string text, std::string details = {}) {
   return {CheckResult::Outcome::kPassed, std::move(text), std::move(details)};
@@ -46,7 +74,7 @@ SelftestChecks::SelftestChecks(const Host& host, SelftestCluster& cluster, std::
     : host_(host), cluster_(cluster), app_{std::move(image), !is_emulated(cluster.aws())}, timeout_(timeout) {}
 
 std::vector<std::string> SelftestChecks::stacks() {
-  return {"vpc", "s3", "iam", "etcd", "worker", "backups", "route53", "elb-ci", "rds"};
+  return {"vpc", "s3", "iam", "etcd", "worker", "backups", "route53", "elb-ci", "https", "rds"};
 }
 
 std::span<const SelftestChecks::Check> SelftestChecks::checks() {
@@ -67,6 +95,7 @@ std::span<const SelftestChecks::Check> SelftestChecks::checks() {
       {"task-logs", &SelftestChecks::task_logs, false},
       {"ssh-tunnel", &SelftestChecks::ssh_tunnel, false},
       {"load-balancer", &SelftestChecks::load_balancer, false},
+      {"https", &SelftestChecks::https, false},
       {"databases", &SelftestChecks::databases, false},
       {"task-database", &SelftestChecks::task_database, false},
       {"task-backup", &SelftestChecks::task_backup, false},
@@ -83,7 +112,7 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   if (!app_.uses_routing_mesh) add("routing-mesh", "On an emulator the port is published in host mode");
   add("registry", "A pull from the cluster's registry, and a node behind a load balancer, need an admiral node");
   add("ecr", "A pull from ECR needs an image there, and a deploy role needs a workflow on GitHub");
-  add("https", "A certificate from ACM needs a domain that is delegated to the cluster");
+  add("acm", "A certificate from ACM needs a domain that is delegated to the cluster");
   add("node-roles", "Checking that a worker cannot write another node's request needs a worker's credentials");
   add("long-term",
       "Checking memory after a day, the bill, password rotation and the end of database support takes days");
@@ -345,7 +374,7 @@ CheckResult SelftestChecks::two_workers() {
                             nodes[0].zone == nodes[1].zone ? "the same zone" : "two zones"));
 }
 
-// Writes the settings of the stack https, which itself would need a domain.
+// Writes the settings of the stack https, so that this check needs no load balancer.
 CheckResult SelftestChecks::proxy() {
   const Json settings = {{"domain", kSelftestDomain}};
   const Result<std::optional<std::string>, aws::ApiError> written = host_.loop.run(
@@ -412,6 +441,39 @@ CheckResult SelftestChecks::load_balancer() {
   if (auto failure = succeeds({"up", "-auto-approve", "elb-ci"})) return *failure;
   created_.emplace_back("elb-ci");
   return passed("A load balancer with an HTTPS listener was created at the first try");
+}
+
+std::optional<CheckResult> SelftestChecks::import_certificate() {
+  const Status<FileError> written =
+      cluster_.write("stacks/route53/selftest.tf", fmt::format(kImportedCertificate, kSelftestDomain));
+  if (!written) return failed(written.error().message);
+  if (auto failure = succeeds({"up", "-auto-approve", "route53"})) return failure;
+  const CommandRun arn = cluster_.run({"output", "-raw", "route53", "selftest_certificate"});
+  if (arn.code != 0) return arn.failure();
+  const Status<FileError> set =
+      cluster_.set_value("https_certificate_arn", lang::quoted_literal(std::string(trim(arn.output))));
+  return set ? std::nullopt : std::optional(failed(set.error().message));
+}
+
+CheckResult SelftestChecks::https() {
+  if (!was_created("elb-ci")) return {CheckResult::Outcome::kLeftOut, "Depends on the check load-balancer"};
+  if (auto failure = import_certificate()) return *failure;
+  if (const Status<FileError> set = cluster_.set_value("public_https", "true"); !set)
+    return failed(set.error().message);
+  if (auto failure = succeeds({"up", "-auto-approve", "-no-wait", "https"})) return *failure;
+  created_.emplace_back("https");
+  const std::string& name = cluster_.values().name;
+  const auto are_healthy = poll("the load balancer's health checks", timeout_, [&]() -> Result<bool, aws::ApiError> {
+    const std::vector<Group> groups = TRY(host_.loop.run(read_groups(cluster_.aws(), name, "worker")));
+    if (groups.empty()) return false;
+    const HttpsTargets targets = TRY(host_.loop.run(read_https_targets(cluster_.aws(), name, groups.front())));
+    return targets && !targets->empty() &&
+           std::ranges::all_of(*targets, [](const auto& target) { return target.second.state == "healthy"; });
+  });
+  if (!are_healthy) return failed(are_healthy.error());
+  if (*are_healthy) return passed("An Application Load Balancer has an imported certificate, and reaches each worker");
+  return failed("The load balancer did not find all workers healthy within " + elapsed_text(timeout_),
+                cluster_.run({"status", "-check"}).output);
 }
 
 CheckResult SelftestChecks::databases() {

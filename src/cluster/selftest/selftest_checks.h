@@ -54,6 +54,7 @@ class SelftestChecks {
   CheckResult task_logs();
   CheckResult ssh_tunnel();
   CheckResult load_balancer();
+  CheckResult https();
   CheckResult databases();
   CheckResult task_database();
   CheckResult task_backup();
@@ -66,6 +67,8 @@ class SelftestChecks {
   std::optional<CheckResult> deploy(const std::string& name, const std::string& compose_file);
   // Applies the stack applications, and deploys the application that it lists.
   std::optional<CheckResult> deploy_listed(bool has_database);
+  // Imports a self-signed certificate into ACM, and sets https_certificate_arn.
+  std::optional<CheckResult> import_certificate();
   std::optional<CheckResult> read_nodes(const std::string& role, std::vector<Node>& nodes);
   // Polls the probes' logs until `is_done` holds for the lines from `since_s` on.
   std::optional<CheckResult> wait_for_probes(const std::string& what, int64_t since_s,

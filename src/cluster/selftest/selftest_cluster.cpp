@@ -158,11 +158,13 @@ Status<FileError> SelftestCluster::set_workers(int count) {
                default_values_ +
                    fmt::format("\nallowed_account_ids     = [{}]\n"
                                "worker_size             = {{ min = 1, desired = {}, max = 2 }}\n"
+                               "domain                  = \"{}\"\n"
+                               "dns_zone                = \"external\"\n"
                                "buckets_force_destroy   = true\n"
                                "rds_backup_days         = 1\n"
                                "rds_deletion_protection = false\n"
                                "rds_skip_final_snapshot = true\n",
-                               lang::quoted_literal(backend_->account_id), count) +
+                               lang::quoted_literal(backend_->account_id), count, kSelftestDomain) +
                    (values_.profile.empty() ? "" : "profile = " + lang::quoted_literal(values_.profile) + "\n"));
 }
 

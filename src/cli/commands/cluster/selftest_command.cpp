@@ -112,12 +112,14 @@ class Selftest {
     constexpr double kHoursOfAMonth = 730;
     std::vector<std::string> priced = SelftestChecks::stacks();
     if (has_spare_node) priced.emplace_back("worker");
-    const double dollars = cluster::monthly_costs(cluster::Values(), priced, true).total() / kHoursOfAMonth;
+    cluster::Values values;
+    values.all["public_https"] = lang::Value::boolean(true);
+    const double dollars = cluster::monthly_costs(values, priced, true).total() / kHoursOfAMonth;
     const std::string text = fmt::format(
         "The self-test creates the cluster {} in {}, account {}:\n"
         "  a VPC, buckets, IAM roles, a private DNS zone, alarms and an Instance Connect Endpoint\n"
         "  an image repository and a log group\n"
-        "  up to {} t3.micro nodes, a load balancer, and two db.t3.micro databases\n"
+        "  up to {} t3.micro nodes, two load balancers, and two db.t3.micro databases\n"
         "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",
         cluster_.values().name, cluster_.values().region, cluster_.aws().account_id, has_spare_node ? 3 : 2, dollars,
