@@ -22,6 +22,11 @@ def shown(text):
     return lines + re.findall(r"`([^`\n]+)`", re.sub(r"^```.*?^```", "", text, flags=re.MULTILINE | re.DOTALL))
 
 
+def advised(code: str) -> list[str]:
+    """The commands that a source's messages quote."""
+    return re.findall(r'\\"(terrace [^"\\]*)', re.sub(r'"\s*\n\s*"', "", code))
+
+
 def headings(path):
     """The anchors of a page's headings."""
     return {re.sub(r"[^\w -]", "", line.lower()).replace(" ", "-") for line in re.findall(r"^#+ (.*)", path.read_text(), re.MULTILINE)}
@@ -32,8 +37,10 @@ class DocsTest(unittest.TestCase):
         known = helps()
         self.assertIn("plan", known)
         self.assertIn("-target=", known["plan"])
-        for document in DOCUMENTS:
-            for line in shown(document.read_text()):
+        sources = {path: advised(path.read_text()) for path in (ROOT / "src").rglob("*.cpp")}
+        self.assertGreater(sum(map(len, sources.values())), 300)
+        for document, lines in ({path: shown(path.read_text()) for path in DOCUMENTS} | sources).items():
+            for line in lines:
                 words = re.match(r"terrace ((?:-[a-z]+(?:=\S+)? )*)([a-z][a-z-]*)(?: (\S+))?(.*)", line)
                 if not words or words[2] == "help":
                     continue
@@ -44,7 +51,7 @@ class DocsTest(unittest.TestCase):
                     name = deeper if deeper in known else name
                     if name not in ("ssh", "lab"):  # these take another program's options, too
                         for option in re.findall(r"(?<=\s)--?([a-z][a-z-]*)", f" {words[3]}{words[4]}".partition(" -- ")[0]):
-                            self.assertRegex(known[name], rf"(?m)^  -{option}\b")
+                            self.assertRegex(known[name], rf"(?m)^  -{option}\b|\[{re.escape(words[3])} -{option}\]")
 
     def test_every_developers_command_is_there(self):
         usage = re.findall(r"^  \./terrace-dev ([a-z-]+)", (ROOT / "terrace-dev").read_text(), re.MULTILINE)
