@@ -3,6 +3,7 @@
 moto drops an instance from its group at once. AWS lists it as Terminating:Wait until its lifecycle hook ends, and a new
 member of etcd finds the old one only in that list. The lab decides when the hook ends: NODES/INSTANCE/exists is there
 for as long as the instance has a node. NODES/INSTANCE/heartbeats counts the heartbeats that have extended the hook.
+While NODES/INSTANCE/draining exists, a load balancer is deregistering the instance, and its hook has not begun.
 With NODES/INSTANCE/leaves-address, the instance that replaces it gets its address, which moto never does by itself."""
 
 import collections
@@ -20,6 +21,9 @@ from .patching import around, operation_of
 def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
     listed: dict[Any, list[Any]] = collections.defaultdict(list)  # by group
 
+    def is_draining(instance: str) -> bool:
+        return (nodes / instance / "draining").exists()
+
     def instances(group: Any) -> list[Any]:
         leaving = [
             state
@@ -29,7 +33,7 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
             and (nodes / state.instance_id / "exists").exists()
         ]
         for state in leaving:
-            state.lifecycle_state = "Terminating:Wait"
+            state.lifecycle_state = "Terminating" if is_draining(state.instance_id) else "Terminating:Wait"
         listed[group] = [*group.instance_states, *leaving]
         return listed[group]
 
@@ -46,7 +50,9 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
             markers[old].unlink()
 
     @operation_of(AutoScalingResponse)
-    def complete_lifecycle_action(_: Any) -> Any:
+    def complete_lifecycle_action(response: Any) -> Any:
+        if is_draining(instance := response._get_param("InstanceId")):
+            raise ValidationError(f"No active Lifecycle Action found with instance ID {instance}")
         return EmptyResult()
 
     @around(AutoScalingResponse, "create_auto_scaling_group")
