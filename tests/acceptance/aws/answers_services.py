@@ -231,7 +231,7 @@ ANY_LOG = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow",
 
 
 def mounting(action):
-    statement = {"Effect": "Allow", "Action": f"elasticfilesystem:{action}", "Principal": {"AWS": "*"}}
+    statement = {"Action": f"elasticfilesystem:{action}", "Effect": "Allow", "Principal": {"AWS": "*"}}
     return json.dumps({"Version": "2012-10-17", "Statement": [statement]}, separators=(",", ":"))
 
 

@@ -25,7 +25,7 @@ constexpr const char* kTable = R"(
   ipv6_cidr_block string oc with=ipv6_ipam_pool_id
   ipv6_cidr_block_network_border_group string oc with=assign_generated_ipv6_cidr_block
   ipv6_ipam_pool_id string o conflicts=assign_generated_ipv6_cidr_block
-  ipv6_netmask_length number o api=- conflicts=ipv6_cidr_block with=ipv6_ipam_pool_id
+  ipv6_netmask_length number o api=- zero conflicts=ipv6_cidr_block with=ipv6_ipam_pool_id
   main_route_table_id string c
   owner_id string c
   region string oc new api=-
