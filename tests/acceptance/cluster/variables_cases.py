@@ -7,6 +7,9 @@ import world
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBTDCQGbXpxDvlOYcGBRFkBGRS6hHCgAkkIJMxHkqSw"
 NEWER_RELEASE = "4600.2.0"  # published after the cluster has started
 PROFILE = "operator"
+# The account has these before the cluster.
+ZONE, BOUNDARY = "example.net", "boundary"
+CERTIFICATE = "CERTIFICATE"  # stands for the ARN, which ACM chooses
 
 # The cluster that is edited has all stacks and these values. The others have their defaults.
 RUNNING = {
@@ -39,6 +42,8 @@ SWARM_PORTS = r"harbor-etcd lost (tcp|udp) port (2377|7946|9978) "
 RIGHTS = r"harbor-\w+ lost permission "
 FROM_GITHUB = ("applications", '{ shop = { github = "repo:a/b:pull_request" } }')
 MAY_DELETE = ("protect_data", "false")
+HTTPS = ("public_https", "true")
+IN_ZONE = ("domain", f'"apps.{ZONE}"')
 
 CASES = {
     "admiral_disk_gib": DISKS,
@@ -60,6 +65,8 @@ CASES = {
     "container_network": [Edit("null", loses=SWARM_PORTS), Edit('"10.200.0.0/14"', refused="10.240.0.0/13")],
     "cpu_credits": values('"standard"', '"unlimited"'),
     "deployment_user": values("true"),
+    "dns_parent_zone": [Edit(f'"{ZONE}"', given=(IN_ZONE,))],
+    "dns_zone": [Edit(f'"{ZONE}"', given=(IN_ZONE, HTTPS)), Edit('"external"')],
     "domain": values('"example.org"', "null"),
     "efs_backups": values("false"),
     "etcd_apps": values("true"),
@@ -71,13 +78,18 @@ CASES = {
         Edit("true", after="false", given=(FROM_GITHUB,), back_refused="true"),
         Edit("false", given=(FROM_GITHUB,), refused="true"),
     ],
+    "https_certificate_arn": [Edit(f'"{CERTIFICATE}"', given=(HTTPS,))],
+    "https_idle_timeout": [Edit("300", given=(HTTPS,))],
+    "https_records": [Edit('["www.example.com"]', given=(HTTPS,))],
     "image_days": values("0"),
     "image_id": values('"ami-0f1a7ca4000000003"'),
     "internal_domain": values('"haven.internal"'),
     "load_balancer_tls_policy": values('"ELBSecurityPolicy-TLS-1-1-2017-01"', "null"),
     "logs_days": values("30"),
+    "more_domains": [Edit(f'{{ "{ZONE}" = "{ZONE}", "eu.example.com" = null }}', given=(HTTPS,))],
     "os": values('"fedora-coreos"'),
     "os_version": values(f'"{NEWER_RELEASE}"'),
+    "permissions_boundary": values(f'"arn:aws:iam::{world.ACCOUNT}:policy/{BOUNDARY}"'),
     "profile": values(f'"{PROFILE}"'),
     "protect_data": values("false"),
     "proxy_image": values('"haproxy:3.2"'),

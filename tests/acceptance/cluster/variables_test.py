@@ -25,7 +25,7 @@ from collections.abc import Callable, Iterator
 import cluster
 import world
 from emulator.running_nodes import READING
-from variables_cases import CASES, NEWER_RELEASE, PROFILE, RUNNING, Edit
+from variables_cases import BOUNDARY, CASES, CERTIFICATE, NEWER_RELEASE, PROFILE, RUNNING, ZONE, Edit
 
 STACKS = world.ROOT / "platform" / "stacks"
 SENTENCE = re.compile(r'description = ".* Changes a running cluster: ([^.]+)\."\n')
@@ -67,6 +67,7 @@ class Running:
     def __init__(self) -> None:
         self.moto = world.Moto()
         self.moto.spread_launches()
+        self.certificate = self.create_earlier_objects()
         self.cluster = cluster.Cluster(self.moto.endpoint, stacks=cluster.ALL)
         for name, value in RUNNING.items():
             self.cluster.set(name, value)
@@ -82,6 +83,17 @@ class Running:
         assert len(nodes) == 5, nodes
         for had in ("route to the internet", "egress", "tcp port", "the role", "permission", "configuration object"):
             assert all(had in node for node in nodes), f"the watch does not see {had}: {nodes}"
+
+    def create_earlier_objects(self) -> str:
+        """Creates what some values name. Returns the certificate's ARN."""
+        client = world.session(self.moto.endpoint)
+        client("route53").create_hosted_zone(Name=ZONE, CallerReference="earlier")
+        policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
+        client("iam").create_policy(PolicyName=BOUNDARY, PolicyDocument=json.dumps(policy))
+        return client("acm").request_certificate(DomainName="example.com", ValidationMethod="DNS")["CertificateArn"]
+
+    def value_of(self, edit: Edit) -> str:
+        return edit.value.replace(CERTIFICATE, self.certificate)
 
     @contextlib.contextmanager
     def copy(self) -> Iterator["Running"]:
@@ -171,8 +183,9 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
                 edited.cluster.set(variable, value)
             assert edited.up()[0] != REFUSED
         before = path.read_text()
-        edited.cluster.set(name, edit.value)
-        assert path.read_text().count(f"{name} = {edit.value}\n") > before.count(f"{name} = {edit.value}\n"), "no edit"
+        value = running.value_of(edit)
+        edited.cluster.set(name, value)
+        assert path.read_text().count(f"{name} = {value}\n") > before.count(f"{name} = {value}\n"), "no edit"
         did, output = edited.up(edit.loses)
         assert_refusal(name, edit.refused, did, output)
         if did == WITH_ROLL and not any("terrace roll -all" in body for body in DECLARED[name].values()):
@@ -197,7 +210,7 @@ def pair(running: Running, seed: int, edits: dict[str, Edit]) -> str:
         path = edited.cluster.directory / "cluster.tfvars"
         before, results = path.read_text(), []
         for name, edit in edits.items():
-            edited.cluster.set(name, edit.value)
+            edited.cluster.set(name, running.value_of(edit))
         for going_back in (False, True):
             if going_back:
                 path.write_text(before)
