@@ -45,7 +45,7 @@ class Hcl1Parser {
     while (true) {
       advance(rest_.find_first_not_of(" \t\r\n"));
       if (rest_.starts_with('#') || rest_.starts_with("//")) {
-        advance(rest_.find('\n'));
+        advance(rest_.find_first_of("\r\n"));
       } else if (rest_.starts_with("/*") && rest_.find("*/", 2) != std::string_view::npos) {
         advance(rest_.find("*/", 2) + 2);
       } else {
