@@ -270,9 +270,9 @@ class Upkeep(BackupCase):
         (home,) = self.containers("shop_sqlite")
         instance = self.swarm.nodes("worker")[home]["id"]
         sqlite = self.compose["services"]["sqlite"]
-        host = self.swarm.docker(home, "info", "--format={{.Name}}").strip()
-        sqlite["environment"] = sqlite["environment"] | {"NODE": "{{.Node.Hostname}}"}
-        sqlite["command"] = ["sh", "-c", f"[ $$NODE = {host} ] && exec sh /sqlite"]
+        node = self.swarm.docker(home, "info", "--format={{.Swarm.NodeID}}").strip()  # all nodes have one hostname
+        sqlite["environment"] = sqlite["environment"] | {"NODE": "{{.Node.ID}}"}
+        sqlite["command"] = ["sh", "-c", f"[ $$NODE = {node} ] && exec sh /sqlite"]
         self.deploy_with_schedule("off")
         stored, began = self.stored(), time.time()
         self.terrace("autorepair", "replace", "-auto-approve", instance, expect=1)
