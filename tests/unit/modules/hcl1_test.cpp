@@ -9,12 +9,12 @@ namespace terrace::modules {
 namespace {
 
 TEST(Hcl1, EachSpellingOfASettingMeansTheSame) {
-  for (const char* text : {R"(host "a" { services = { "m.v1" = "${x}" } })",
-                           R"("host" a { services { m.v1 = "${x}", other = 1 } } # comment)",
-                           "/* a\n*/ host = {\r\n \"a\" = { services = { \"m.v1\" = \"${x}\", }, } } // end",
-                           "# old line ends\rhost a services {\r m.v1 = \"${x}\"\r}\r",
-                           R"(host a services { "m.v1" = "\u0024{x}" })",
-                           R"( {"host": [{"a": {"services": {"m.v1": "${x}", "list": [1, "b",]}}}]})"}) {
+  for (const char* text :
+       {R"(host "a" { services = { "m.v1" = "${x}" } })",
+        R"("host" a { services { m.v1 = "${x}", other = 1 } } # comment)",
+        "/* a\n*/ host = {\r\n \"a\" = { services = { \"m.v1\" = \"${x}\", }, } } // end",
+        "# old line ends\rhost a services {\r m.v1 = \"${x}\"\r}\r", R"(host a services { "m.v1" = "\u0024{x}" })",
+        R"( {"host": [{"a": {"services": {"m.v1": "${x}", "list": [1, "b",]}}}]})"}) {
     const Result<Setting, std::string> read = parse_hcl1(text, "file");
     ASSERT_TRUE(read.ok()) << read.error();
     EXPECT_EQ((*read)["host"]["a"]["services"]["m.v1"].text, "${x}") << text;
