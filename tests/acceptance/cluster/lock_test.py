@@ -34,6 +34,7 @@ CHANGES = [
 OTHERS = {
     "apps remove": "the swarm leader puts requests in order",
     "apps restore": "the same as apps remove",
+    "apps volumes delete": "the same as apps remove",
     "refresh": "data_loss_test.py has it, with shared states",
     "upgrade": "it changes only files",
     "selftest": "it has a cluster of its own",

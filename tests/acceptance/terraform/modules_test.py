@@ -299,7 +299,7 @@ class ModulesTest(unittest.TestCase):
             }
         """)
         said = self.terrace("init", expect=1)
-        for part in ("pathspec 'v9' did not match", "has no version that >= 3.0 allows", "newest: This string does not use correct version constraint syntax",
+        for part in ('no branch, tag or commit "v9"', "has no version that >= 3.0 allows", "newest: This string does not use correct version constraint syntax",
                      "there is no directory nowhere in", "none.zip responded with 404", "too many redirects", "the limit is 1 MiB",
                      "odd/aws has no released version", "the limit is 16 MiB"):
             self.assertIn(part, " ".join(said.replace("│", " ").split()))
