@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "modules/git.h"
 
 namespace terrace::modules {
 
@@ -53,12 +54,9 @@ std::string find_credentials_helper(FileSystem& files, const Environment& enviro
 
 Task<Result<std::string, std::string>> token_of_helper(Processes& processes, Command command) {
   const std::string program = command.arguments.front();
-  std::string output, errors;
-  command.errors = &errors;
-  const std::function<void(std::string_view)> keep = [&output](std::string_view text) { output += text; };
-  const Status<std::string> done = co_await processes.run(std::move(command), keep);
-  if (!done.ok()) co_return Failure{fmt::format("{}: {}: {}", program, done.error(), trim(errors))};
-  const nlohmann::json credentials = checked_json(output);
+  const Result<std::string, std::string> output = co_await output_of(processes, std::move(command));
+  if (!output) co_return Failure{output.error()};
+  const nlohmann::json credentials = checked_json(*output);
   if (!credentials.is_object()) co_return Failure{program + " did not print JSON"};
   co_return text_at(credentials, "token");
 }

@@ -15,17 +15,6 @@ namespace terrace::modules {
 
 namespace {
 
-// Returns the program's output.
-Task<Result<std::string, std::string>> output_of(Processes& processes, Command command) {
-  const std::string program = command.arguments.front();
-  std::string output, errors;
-  command.errors = &errors;
-  const std::function<void(std::string_view)> keep = [&output](std::string_view text) { output += text; };
-  const Status<std::string> done = co_await processes.run(std::move(command), keep);
-  if (done.ok()) co_return std::string(trim(output));
-  co_return Failure{fmt::format("{}: {}{}{}", program, done.error(), errors.empty() ? "" : ": ", trim(errors))};
-}
-
 // Git would take a ref that does not exist for a path, so only a commit is checked out.
 Task<Result<std::string, std::string>> check_out(Processes& processes, Command git, std::string ref) {
   const std::vector<std::string> names = {ref, "refs/remotes/origin/" + ref};
@@ -57,6 +46,16 @@ Task<Result<std::string, std::string>> clone_with(Processes& processes, Command 
 }
 
 }  // namespace
+
+Task<Result<std::string, std::string>> output_of(Processes& processes, Command command) {
+  const std::string program = command.arguments.front();
+  std::string output, errors;
+  command.errors = &errors;
+  const std::function<void(std::string_view)> keep = [&output](std::string_view text) { output += text; };
+  const Status<std::string> done = co_await processes.run(std::move(command), keep);
+  if (done.ok()) co_return std::string(trim(output));
+  co_return Failure{fmt::format("{}: {}{}{}", program, done.error(), errors.empty() ? "" : ": ", trim(errors))};
+}
 
 Task<Status<std::string>> run_program(Processes& processes, std::vector<std::string> arguments) {
   Command command;

@@ -9,6 +9,9 @@
 
 namespace terrace::modules {
 
+// Runs a program, and returns its standard output. The error has its standard error.
+Task<Result<std::string, std::string>> output_of(Processes& processes, Command command);
+
 // Runs a program. The error has its output.
 Task<Status<std::string>> run_program(Processes& processes, std::vector<std::string> arguments);
 
