@@ -2,11 +2,12 @@
 """Measures the swarm leader's steady pass with many workers: the real agent, with real etcd and the emulated AWS.
 
 The workers are instances of the emulator, entries in etcd's registry, and nodes of a mock Docker Engine, which also has
-a service for every ten workers and two tasks for each worker. TERRACED names the agent, and etcd must be on PATH.
-`simulate-swarm -scale` counts the requests while workers join and leave."""
+a service for every ten workers and two tasks for each worker. TERRACED names the agent, TERRACE the program,
+and etcd must be on PATH. `simulate-swarm -scale` counts the requests while workers join and leave."""
 
 import argparse
 import collections
+import contextlib
 import importlib
 import json
 import os
@@ -55,6 +56,18 @@ def add_workers(account: Any, member: Any, engine: Any, count: int) -> None:
             task["NodeID"] = engine.nodes[1 + number % count]["ID"]
 
 
+def requests_of_commands(moto: Any) -> list[int]:
+    """Returns the numbers of requests of `apps top` and `apps history`, with the applications' report as it is."""
+    counts = []
+    with contextlib.closing(world.Proxy(moto.endpoint)) as proxy:
+        terrace = world.Terrace(ROOT, world.environment(proxy.endpoint))
+        for words in ["top"], ["history", "app0"]:
+            proxy.requests.clear()
+            terrace("apps", *words, f"-cluster={nodes.CLUSTER}")
+            counts.append(len(proxy.requests))
+    return counts
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("sizes", nargs="*", type=int, default=[10, 100, 1000], help="numbers of workers, ascending")
@@ -83,7 +96,9 @@ def main() -> None:
             member.start(path=f"{engine.path}:{os.environ['PATH']}")
             until("the swarm leader publishes", lambda: account.object("etcd/apps/status.json"), 90)
             del engine.nodes[1]
-            print("workers  processor ms a pass  Docker requests a pass  peak MiB  machines.json KiB  status.json KiB")
+            print(
+                "workers  processor ms a pass  Docker requests a pass  peak MiB  machines.json KiB  status.json KiB  requests of top and history"
+            )
             for size in sizes:
                 add_workers(account, member, engine, size)
                 until("all have labels", lambda: all(each["Spec"]["Labels"] for each in engine.nodes), 600)
@@ -94,7 +109,7 @@ def main() -> None:
                 machines, status = (len(account.object(f"etcd/{key}.json")) for key in ("machines", "apps/status"))
                 print(
                     f"{size:7}  {1000 * seconds / PASSES:19.0f}  {sent / PASSES:22.0f}  {member.peak_memory():8.0f}"
-                    f"  {machines / 1024:17.0f}  {status / 1024:15.0f}",
+                    f"  {machines / 1024:17.0f}  {status / 1024:15.0f}  {requests_of_commands(moto)}",
                     flush=True,
                 )
         finally:

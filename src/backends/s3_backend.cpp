@@ -172,13 +172,14 @@ Diagnostics listing_error(const S3Place& place, const aws::ApiError& error) {
 }
 
 // Returns the workspaces that an older release has begun at an untidy key. They stay there, with their locks and
-// journals.
-Task<Checked<std::set<std::string>>> untidy_workspaces(S3Place place, Json settings) {
+// journals. `is_known` becomes false if the credentials may not list them.
+Task<Checked<std::set<std::string>>> untidy_workspaces(S3Place place, Json settings, bool& is_known) {
   Checked<std::set<std::string>> found;
   const std::string pattern = untidy_key_of(settings, kAnyWorkspace);
   if (pattern == key_of(settings, kAnyWorkspace)) co_return found;
   Result<std::set<std::string>, aws::ApiError> names = co_await list_workspaces(place, pattern);
   if (names) found.value = *std::move(names);
+  is_known = names.ok();
   // Credentials for the default workspace need no list.
   if (!names && names.error().code != "AccessDenied") found.diagnostics = listing_error(place, names.error());
   for (const std::string& name : found.value) {
@@ -195,7 +196,7 @@ class S3Backend final : public state::Backend {
  public:
   // `place` is that of the default workspace.
   S3Backend(Loop& loop, Random& random, state::Identity identity, std::string lock_id, S3Place place, Json settings,
-            std::set<std::string> untidy)
+            std::optional<std::set<std::string>> untidy)
       : loop_(loop),
         random_(random),
         identity_(std::move(identity)),
@@ -206,15 +207,17 @@ class S3Backend final : public state::Backend {
 
   std::unique_ptr<state::StateStore> store(const std::string& workspace) override {
     S3Place place = place_;
-    place.key = untidy_.contains(workspace) ? untidy_key_of(settings_, workspace) : key_of(settings_, workspace);
+    const std::string untidy_key = untidy_key_of(settings_, workspace);
+    place.key = untidy_ && untidy_->contains(workspace) ? untidy_key : key_of(settings_, workspace);
+    if (!untidy_ && untidy_key != place.key) place.former_key = untidy_key;
     if (workspace != state::kDefaultWorkspace && prefix_of(settings_).empty())
-      place.former_key = kUsualPrefix + untidy_key_of(settings_, workspace);
+      place.former_key = kUsualPrefix + untidy_key;
     return std::make_unique<S3StateStore>(loop_, random_, identity_, lock_id_, std::move(place));
   }
 
   Task<Checked<std::vector<std::string>>> workspaces() override {
     Checked<std::vector<std::string>> found;
-    std::set<std::string> names = untidy_;
+    std::set<std::string> names = untidy_.value_or(std::set<std::string>());
     names.insert(state::kDefaultWorkspace);
     std::vector<std::string> patterns = {key_of(settings_, kAnyWorkspace)};
     // Older releases kept them there even without a prefix.
@@ -243,7 +246,7 @@ class S3Backend final : public state::Backend {
   std::string lock_id_;
   S3Place place_;
   Json settings_;
-  std::set<std::string> untidy_;
+  std::optional<std::set<std::string>> untidy_;  // nullopt if they could not be listed
 };
 
 class S3BackendType final : public state::BackendType {
@@ -284,11 +287,12 @@ class S3BackendType final : public state::BackendType {
     result.diagnostics.append(std::move(opened.diagnostics));
     if (result.diagnostics.has_errors()) co_return result;
     place.aws = std::move(opened.value);
-    Checked<std::set<std::string>> untidy = co_await untidy_workspaces(place, settings);
+    bool is_known = true;
+    Checked<std::set<std::string>> untidy = co_await untidy_workspaces(place, settings, is_known);
     result.diagnostics.append(std::move(untidy.diagnostics));
     if (result.diagnostics.has_errors()) co_return result;
     result.value = std::make_unique<S3Backend>(loop_, random_, identity_, lock_id_, std::move(place), settings,
-                                               std::move(untidy.value));
+                                               is_known ? std::optional(untidy.value) : std::nullopt);
     co_return result;
   }
 

@@ -1,6 +1,7 @@
 #include "cluster/cluster.h"
 
 #include "aws/provider/advice.h"
+#include "base/json_fields.h"
 
 namespace terrace::cluster {
 
@@ -30,6 +31,10 @@ Error explained(std::string summary, const Error& cause) {
 
 Status<> on_disk(std::string summary, const Status<FileError>& done) {
   return done.ok() ? Status<>() : fail_with(Error::kOther, std::move(summary), done.error().message);
+}
+
+Origin Cluster::origin() const {
+  return {who, backend == nullptr ? "" : text_at(backend->caller_identity, "Arn"), "", ci_run};
 }
 
 Duration Cluster::aws_time() const {

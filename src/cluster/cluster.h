@@ -53,10 +53,12 @@ struct Cluster {
   std::string bucket_name;
   std::shared_ptr<ErasingStore> bucket;  // the cloudinit bucket
   aws::Backend* backend = nullptr;       // null in simulations, whose effects stand in for AWS
+  std::string ci_run = {};               // the URL of the CI job that runs this command
 
   aws::Backend& aws() const { return *backend; }
   Duration now() const { return loop.clock().monotonic(); }
   Duration aws_time() const;
+  Origin origin() const;
   std::string config_bucket() const { return values.bucket(aws().account_id, "config"); }
   std::string url_of(const std::string& key) const { return "s3://" + bucket_name + "/" + key; }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/process_mark.h"
 #include "base/run_until.h"
 #include "base/shell.h"
@@ -29,6 +30,18 @@ Error held_by_another(const Cluster& cluster, const std::optional<ClusterLease>&
                       lease ? fmt::format("\"terrace {}\" of {}", lease->command, lease->who) : "An unknown command",
                       cluster.url_of(kClusterLease.key), kLeaseTime.count(),
                       lease ? ", or run \"terrace force-unlock " + shell_argument(lease->id) + "\"" : "")};
+}
+
+Task<bool> append_events(DurableStore& bucket, std::vector<ClusterEvent> events, Status<>& written) {
+  const Result<Stored<OperationLog>> stored = co_await kOperationLog.read(bucket);
+  if (!stored.ok()) {
+    written = Failure{stored.error()};
+    co_return false;
+  }
+  OperationLog log = stored->value.value_or(OperationLog());
+  for (ClusterEvent& each : events) add_event(log.events, std::move(each));
+  written = co_await kOperationLog.update(bucket, stored->object, std::move(log));
+  co_return written.ok();
 }
 
 }  // namespace
@@ -104,6 +117,7 @@ Result<bool> ClusterLock::try_to_acquire(Stored<ClusterLease>& stored) {
     // A damaged lease holds until it expires.
     stored = TRY(cluster_.loop.run(kClusterLease.read(*cluster_.bucket, IfDamaged::kNoValue)));
     if (!stored.object.etag.empty() && !is_abandoned(cluster_, stored)) break;
+    abandoned_ = stored.value;
     if (TRY(cluster_.loop.run(lease_->write(stored.object)))) return true;
   }
   return false;
@@ -123,6 +137,29 @@ bool ClusterLock::is_lost() const {
 Status<> ClusterLock::confirm(const Question& question) {
   TRY(reporter_.confirm(question));
   return renew();
+}
+
+void ClusterLock::record(const std::string& kind, const std::string& subject, const std::string& text,
+                         bool has_succeeded) {
+  if (!lease_->held) return;
+  std::vector<ClusterEvent> events;
+  if (const std::optional<ClusterLease> killed = std::exchange(abandoned_, std::nullopt))
+    events.push_back({whole_seconds(aws::parse_timestamp(killed->renewed).value_or(Duration{0})),
+                      "command",
+                      "",
+                      one_line("terrace " + killed->command + " has not released the cluster's lock."),
+                      outcome::kUnknown,
+                      {one_line(killed->who)}});
+  events.push_back({whole_seconds(cluster_.aws_time()), kind, one_line(subject), one_line(text),
+                    has_succeeded ? outcome::kSucceeded : outcome::kFailed, cluster_.origin()});
+  Status<> written;
+  Task<bool> append = append_events(*cluster_.bucket, std::move(events), written);
+  if (!has_succeeded) {  // perhaps because AWS does not respond
+    if (!run_within(cluster_.loop, kUnlockingTime, std::move(append))) cluster_.loop.drop_tasks();
+  } else if (!cluster_.loop.run(std::move(append))) {
+    reporter_.caution(
+        fmt::format("This {} is missing from \"terrace events\": {}", kind, sentences_of(written.error())));
+  }
 }
 
 void ClusterLock::release() {

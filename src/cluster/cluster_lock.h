@@ -26,6 +26,8 @@ class ClusterLock {
   Status<> confirm(const Question& question);
   // Returns whether the renewals have found that another run has taken it over.
   bool is_lost() const;
+  // Adds what this run has done to the timeline of `terrace events`, unless it holds no lease. Only warns of a failure.
+  void record(const std::string& kind, const std::string& subject, const std::string& text, bool has_succeeded);
   // These only warn of a failure, because the lease expires.
   void release();
   Task<bool> release_in_task();
@@ -41,6 +43,7 @@ class ClusterLock {
   Reporter& reporter_;
   std::shared_ptr<Lease> lease_;  // the task that renews it may outlive the lock
   bool is_needed_ = false;
+  std::optional<ClusterLease> abandoned_;  // that this run has taken over
   std::unique_ptr<FileLock> folder_lock_;
 };
 

@@ -15,6 +15,7 @@ bool wants_backups(const Values& values) {
 Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id) {
   if (id.empty()) id = cluster.random.uuid().substr(0, 8);
   request.time = whole_seconds(cluster.aws_time());
+  request.origin = cluster.origin();
   TRY(cluster.write(kDataRequest.of(id), std::move(request)));
   TRY(cluster.write(kAppsNotification, {cluster.random.uuid()}));
   wake_etcd_nodes(cluster);

@@ -30,7 +30,7 @@ done
 // power cut. As on a real node, containers can mount the agent's /var/lib/terrace, and / with propagation.
 constexpr const char* kDockerMounts = R"(
 mkdir -p "$ROOT/run" "$ROOT/var/lib/docker"
-rm -rf "$ROOT/run/docker" "$ROOT/run/docker.pid" "$ROOT/run/docker.sock"
+rm -rf "$ROOT/run/docker" "$ROOT/run/docker.pid" "$ROOT/run/docker.sock" "$ROOT/run/terrace/booted"
 names=$(readlink -m /etc/resolv.conf)
 echo nameserver 127.0.0.1 > "$ROOT/run/resolv.conf"
 mount --bind "$ROOT/run" /run

@@ -32,7 +32,8 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
           effects.loop, effects.network, certificate_.paths(), [this] { return members_.addresses(); },
           AllowedCalls::kOfApplications, log_),
       registration_(
-          effects.loop, etcd_, client, [this] { return members_.endpoints(); }, machine_of(settings), log_),
+          effects.loop, etcd_, client, [this] { return members_.endpoints(); },
+          machine_of(settings, boot_time(effects.files, options.root)), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return members_.endpoints(); }, certificate_.paths(), *this}),
       reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,

@@ -44,10 +44,15 @@ Containers::Containers(const Parts& parts)
                  [this](std::map<std::string, Leaving> leaving) { return handover_.reconcile(std::move(leaving)); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
       departures_(parts.client, parts.effects.clock, docker_, parts.settings.cluster, log_),
-      exporter_(Exporter::Parts{
-          parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files, parts.tls,
-          parts.settings.address, parts.settings.role, NodePaths(parts.root).state + "/metrics/targets.json",
-          [this] { return metrics_text(parts_.node); }, [this] { return status_text(); }, registry_, log_}) {
+      exporter_(Exporter::Parts{parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files,
+                                parts.tls, parts.settings.address, parts.settings.role,
+                                NodePaths(parts.root).state + "/metrics/targets.json",
+                                [this] { return metrics_text(parts_.node); }, [this] { return status_text(); },
+                                [this](PageRequest request) {
+                                  return serve_request_logs(docker_, parts_.etcd, parts_.endpoints(),
+                                                            parts_.settings.instance, std::move(request));
+                                },
+                                registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
@@ -73,13 +78,13 @@ Task<void> Containers::run() {
     roles_.emplace(RoleEndpoint::Parts{parts_.effects.loop, parts_.effects.network, processes_, parts_.client, docker_,
                                        parts_.settings, log_});
     parts_.effects.loop.spawn(roles_->run());
-    reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
-                                            [this] { return proxy_ ? proxy_->unserved() : std::set<std::string>(); },
-                                            log_, parts_.settings.instance});
-    parts_.effects.loop.spawn(reporter_->run());
     parts_.effects.loop.spawn(pause_.run());
     parts_.effects.loop.spawn(keep_room_for_tasks());
   }
+  reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
+                                          proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.root, log_,
+                                          parts_.settings.instance, parts_.groups == nullptr});
+  parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   parts_.effects.loop.spawn(exporter_.run());
   co_await agent_.run();

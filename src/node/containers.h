@@ -88,7 +88,7 @@ class Containers final : public Reporter {
   std::optional<Applications> applications_;  // only on nodes that can lead the swarm
   std::optional<Proxy> proxy_;                // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
-  std::optional<WorkerReporter> reporter_;    // the same
+  std::optional<WorkerReporter> reporter_;    // once run() was called
   WriterPause pause_{parts_.effects.loop, docker_, log_};
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "node/apps/request_logs.h"
 #include "node/etcd/effects.h"
 
 namespace terrace::node {
@@ -42,15 +43,17 @@ std::string targets_text(const std::vector<SwarmPeer>& nodes) {
 
 Exporter::Exporter(Parts parts)
     : parts_(std::move(parts)),
-      server_(parts_.loop, parts_.readiness, [this](const PageRequest& request) { return page(request); }) {}
+      server_(parts_.loop, parts_.readiness,
+              HttpServer::SlowAnswer([this](PageRequest request) { return page(std::move(request)); })) {}
 
-Page Exporter::page(const PageRequest& request) const {
-  if (request.method != "GET") return Page{405, "text/plain", "only GET is allowed\n"};
-  if (request.path == "/metrics") return Page{200, kPrometheus, parts_.metrics()};
-  if (request.path == kSwarmStatusPath) return Page{200, "application/json", parts_.status()};
-  if (request.path != "/metrics/etcd" || parts_.role != "etcd") return Page{};
-  if (etcd_.empty()) return Page{503, "text/plain", "etcd does not respond\n"};
-  return Page{200, kPrometheus, etcd_};
+Task<Page> Exporter::page(PageRequest request) const {
+  if (request.method != "GET") co_return Page{405, "text/plain", "only GET is allowed\n"};
+  if (request.path == "/metrics") co_return Page{200, kPrometheus, parts_.metrics()};
+  if (request.path == kSwarmStatusPath) co_return Page{200, "application/json", parts_.status()};
+  if (request.path == kRequestLogsPath && parts_.role == "worker") co_return co_await parts_.request_logs(request);
+  if (request.path != "/metrics/etcd" || parts_.role != "etcd") co_return Page{};
+  if (etcd_.empty()) co_return Page{503, "text/plain", "etcd does not respond\n"};
+  co_return Page{200, kPrometheus, etcd_};
 }
 
 Task<void> Exporter::read_etcd() {

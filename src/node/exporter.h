@@ -1,5 +1,5 @@
 // Serves the metrics of this node and its etcd at the node's address, for a Prometheus that runs on the cluster, and
-// the node's status for the swarm's managers. Also writes the list of scrape targets.
+// the node's status and request logs for the swarm's managers. Also writes the list of scrape targets.
 #pragma once
 
 #include <functional>
@@ -29,6 +29,7 @@ class Exporter {
     std::string targets;  // path of the target list, which etcd nodes do not write
     std::function<std::string()> metrics;
     std::function<std::string()> status;
+    HttpServer::SlowAnswer request_logs;
     SwarmRegistry& registry;
     Log& log;
   };
@@ -39,7 +40,7 @@ class Exporter {
   Task<void> run();
 
  private:
-  Page page(const PageRequest& request) const;
+  Task<Page> page(PageRequest request) const;
   Task<void> read_etcd();
   Task<Status<>> write_targets();
 

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
+#include "node/node_events.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 
@@ -62,6 +64,7 @@ Task<void> LeaderDuties::round() {
     led_ = true;
     defragmented_ = parts_.clock.monotonic();
     published_members_.clear();  // another leader may have replaced the object
+    node_log_.reset();
     parts_.activity.note();
     parts_.log.write(LogLevel::kInfo, "this node's etcd is the leader");
     const Result<std::optional<Duration>> newest = co_await parts_.snapshots.newest();
@@ -224,6 +227,17 @@ Task<void> LeaderDuties::publish_registry() {
   const Status<> put = co_await kMachines.write(parts_.store, listed);
   if (put.ok()) published_members_ = text;
   warnings_.check("publishing the registry", put);
+  const Status<> recorded = co_await record_node_events(listed);
+  warnings_.check("recording the nodes' events", recorded);
+}
+
+// After a failure, the next change of the registry makes up for it.
+Task<Status<>> LeaderDuties::record_node_events(Machines registered) {
+  if (running_.empty()) co_return Status<>();  // the groups could not be listed
+  CO_TRY(co_await node_log_.load());
+  NodeLog next = next_node_log(node_log_.value(), registered, running_, whole_seconds(parts_.clock.wall()));
+  if (next == node_log_.value()) co_return Status<>();
+  co_return co_await node_log_.update(std::move(next));
 }
 
 Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Alarm>& full) {

@@ -12,6 +12,8 @@
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
+#include "records/cached_record.h"
+#include "records/catalog.h"
 #include "records/etcd.h"
 
 namespace terrace::node {
@@ -49,6 +51,7 @@ class LeaderDuties {
   Task<Result<bool>> is_gone(std::string instance);
   Task<void> publish();
   Task<void> publish_registry();
+  Task<Status<>> record_node_events(Machines registered);
   // Returns the state of `cluster`, without a time. Adds the members that are out of space to `full`.
   Task<ClusterReport> inspect(const Cluster& cluster, std::vector<Alarm>& full);
   Task<void> configure_flannel();
@@ -78,6 +81,7 @@ class LeaderDuties {
   std::optional<Duration> defragmented_;
   bool flannel_configured_ = false;
   std::optional<BackupAnswer> backup_;
+  CachedRecord<NodeLog> node_log_{parts_.store, kNodeLog};
   WarnOnce warnings_{parts_.log};
 };
 

@@ -12,6 +12,7 @@ constexpr std::array kAppPhases = {"deploying", "going back", "running", "rolled
 void describe_target(Fields& fields, AppTarget& target) {
   fields.always("version", target.version);
   fields.always("scales", target.scales);
+  fields.optional("restarts", target.restarts);
 }
 
 }  // namespace
@@ -39,6 +40,12 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
 }
 
+void describe(Fields& fields, Maintenance& maintenance) {
+  fields.required("on", maintenance.is_on);
+  fields.optional("page", maintenance.page);
+  describe(fields, maintenance.change);
+}
+
 void describe(Fields& fields, DesiredApp& desired) {
   fields.layout = Layout::kIndented;
   fields.required("request", desired.request);
@@ -52,6 +59,9 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("migrate", desired.migrates);
   fields.optional("unlist", desired.unlists);
   fields.optional("job", desired.job);
+  fields.optional("restarts", desired.restarts);
+  fields.optional("change", desired.change);
+  fields.optional("maintenance", desired.maintenance);
 }
 
 void describe(Fields& fields, AppRecord& record) {

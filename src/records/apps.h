@@ -10,11 +10,15 @@
 #include <vector>
 
 #include "records/document.h"
+#include "records/history.h"
 
 namespace terrace::inline records {
 
 // Replica counts by service. They override the Compose file.
 using Scales = std::map<std::string, uint64_t>;
+
+// A mark of the last restart, by service. Another mark gives the service new tasks.
+using Restarts = std::map<std::string, std::string>;
 
 // Secret versions by parameter. A version changes with the value, but reveals nothing about it.
 using SecretVersions = std::map<std::string, std::string>;
@@ -37,6 +41,24 @@ struct AppVersion {
   std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if older programs stored it
 };
 
+inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer
+
+// While it is on, the proxies answer an application's requests with 503. It changes without a new request.
+struct Maintenance {
+  bool is_on = false;
+  std::string page;  // HTML; empty for the plain one
+  Change change;
+  bool operator==(const Maintenance&) const = default;
+};
+
+// The target of a rollout: a version, its replica counts and its restarts.
+struct AppTarget {
+  std::string version;
+  Scales scales;
+  Restarts restarts = {};
+  bool operator==(const AppTarget&) const = default;
+};
+
 // The desired state of an application.
 struct DesiredApp {
   std::string request;  // a new id for each request
@@ -50,6 +72,12 @@ struct DesiredApp {
   bool migrates = false;   // a deploy: the version's migrations run first
   bool unlists = false;    // a deploy: an operator confirms that the cluster no longer lists any application
   std::string job = {};    // the step of a restore that has last written this; later requests keep it
+  Restarts restarts = {};
+  std::optional<Change> change = {};  // it is outdated unless its id is `request`: older programs keep it as it is
+  std::optional<Maintenance> maintenance = {};
+
+  AppTarget target() const { return {version, scales, restarts}; }
+  bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }
   bool operator==(const DesiredApp&) const = default;
 };
 
@@ -66,13 +94,6 @@ inline bool is_settled(AppPhase phase, bool has_services) {
 // The steps of a deploy with migrations: the services that they need are deployed, the migrations run, and then the
 // whole version is deployed. Every other rollout has only the last.
 enum class AppStage : uint8_t { kWhole, kDependencies, kMigrations };
-
-// The target of a rollout: a version and its replica counts.
-struct AppTarget {
-  std::string version;
-  Scales scales;
-  bool operator==(const AppTarget&) const = default;
-};
 
 // The progress of an application's rollout.
 struct AppRecord {

@@ -78,6 +78,7 @@ void describe(Fields& fields, ServiceView& service) {
   fields.optional("digest", service.digest);
   fields.optional("volume_loss", service.volume_loss);
   fields.optional("warnings", service.warnings);
+  fields.optional("has_volumes", service.has_volumes);
   if (fields.is_reading()) service.timeout = kRunTimeout;
   if (fields.is_reading() || service.watch > Duration{0}) fields.always("watch", AsSeconds{service.watch});
   if (fields.is_reading() || service.phase == ServicePhase::kIdle) fields.always("timeout", AsSeconds{service.timeout});
@@ -103,6 +104,9 @@ void describe(Fields& fields, AppReport& app) {
   });
   fields.optional("rejected_secrets", app.rejected_secrets);
   fields.optional("lost_listing", app.has_lost_listing);
+  fields.optional("restarts", app.restarts);
+  fields.optional("maintenance", app.maintenance);
+  fields.optional("last_deploy", app.last_deploy);
   fields.optional("runs", app.runs);
   if (!app.runs) return;
   for (Run& run : *app.runs) run.app = app.name;
@@ -121,6 +125,10 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("blocked", report.blocked);
   fields.optional("objects", report.objects);
   fields.optional("data", report.data);
+  fields.optional("features", report.features);
+  fields.optional("lagging_proxies", report.lagging_proxies);
+  fields.optional("old_proxies", report.old_proxies);
+  fields.optional("usage", report.usage);
 }
 
 }  // namespace terrace::inline records

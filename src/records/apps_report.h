@@ -12,6 +12,7 @@
 #include "records/data_report.h"
 #include "records/repairs.h"
 #include "records/runs.h"
+#include "records/usage.h"
 
 namespace terrace::inline records {
 
@@ -63,6 +64,7 @@ struct ServiceView {
   std::string failed_task;          // the newest of this version that has exited, while the service does not run
   std::string volume_loss;          // a sentence, if a task runs without the data that it had
   std::map<std::string, std::string> warnings;  // sentences by code, about what the counts of tasks do not show
+  bool has_volumes = false;                     // local ones, so that its old task stops before a new one starts
   // The report leaves out the rest.
   std::optional<CrashLoop> crash_loop;  // the latest, however old
   std::string last_error;               // of a task of this version
@@ -97,6 +99,9 @@ struct AppReport {
   std::string failed_task = {};                 // whose output may explain `why`
   std::set<std::string> rejected_secrets = {};  // whose latest values failed, so that the tasks have earlier ones
   bool has_lost_listing = false;                // it was listed, and the list is gone; see DesiredApp::unlists
+  Restarts restarts = {};
+  std::optional<Change> maintenance = {};        // that has turned it on
+  std::optional<HistoryEntry> last_deploy = {};  // or rollback
 
   uint64_t running() const;
   uint64_t desired() const;
@@ -106,6 +111,15 @@ struct AppReport {
   // Returns whether a deploy is still going on after all of its time limits. `now` is in seconds since 1970.
   bool is_overdue(int64_t now) const;
 };
+
+// What the agent of the swarm leader can do, and older ones can't.
+namespace feature {
+inline constexpr const char* kVerifiedUrls = "verified_urls";  // RotationRequest::verified
+inline constexpr const char* kHistory = "history";
+inline constexpr const char* kRestart = "restart";
+inline constexpr const char* kMaintenance = "maintenance";
+inline constexpr const char* kRequestLogs = "request_logs";
+}  // namespace feature
 
 struct AppsReport {
   std::string time;  // RFC 3339
@@ -119,6 +133,10 @@ struct AppsReport {
   std::string blocked = {};  // a sentence, if no application is changed until an object in the bucket can be read
   std::set<std::string> objects = {};   // the keys of the leader's own records that have been written
   std::optional<DataReport> data = {};  // nullopt in the reports of older agents, and while the leader can't tell
+  std::set<std::string> features = {};
+  std::set<std::string> lagging_proxies = {};  // the workers that take requests, and have not loaded the routes yet
+  std::set<std::string> old_proxies = {};      // those whose agents do not tell
+  std::optional<Usage> usage = {};             // nullopt in the reports of older agents
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

@@ -70,6 +70,10 @@ const Record<RollRecord> kRoleRoll =
 const Record<ClusterLease> kClusterLease =
     declare_record<ClusterLease>("lock.json", 16 * kKiB, "the lock of the command that is changing the cluster",
                                  "Delete it, unless such a command is running.");
+const Record<OperationLog> kOperationLog =
+    declare_record<OperationLog>("operations.json", 4 * kMiB, "the last applies and rolls", kRestoreOrDelete);
+const Record<NodeLog> kNodeLog =
+    declare_record<NodeLog>("etcd/events.json", 4 * kMiB, "the last reboots and outages of nodes", kRestoreOrDelete);
 
 const Record<AppVersion> kAppVersion =
     declare_record<AppVersion>("etcd/apps/versions/{APP}/{VERSION}.json", 8 * kMiB, "a version's files and images",
@@ -84,6 +88,8 @@ const Record<AppRecords> kAppRecords =
                                "Restore its previous version in S3, or delete it to use the copy in etcd.");
 const Record<AppsReport> kAppsReport =
     declare_record<AppsReport>("etcd/apps/status.json", 32 * kMiB, "the swarm leader's report", kRewritten);
+const Record<AppHistory> kAppHistory = declare_record<AppHistory>(
+    "etcd/apps/history.json", 32 * kMiB, "the last changes of each application", kRestoreOrDelete);
 const Record<VolumeLedger> kVolumeLedger =
     declare_record<VolumeLedger>("etcd/apps/volumes.json", 8 * kMiB, "which nodes have which volumes",
                                  "Restore its previous version in S3, or delete it to rebuild it from the services.");

@@ -10,6 +10,7 @@
 #include "records/data_jobs.h"
 #include "records/databases.h"
 #include "records/etcd.h"
+#include "records/history.h"
 #include "records/logs.h"
 #include "records/machines.h"
 #include "records/record.h"
@@ -42,6 +43,8 @@ extern const Record<RollNotice> kRollNotice;
 extern const Record<RollRecord> kEtcdRoll;
 extern const Record<RollRecord> kRoleRoll;
 extern const Record<ClusterLease> kClusterLease;
+extern const Record<OperationLog> kOperationLog;
+extern const Record<NodeLog> kNodeLog;
 
 // Applications
 extern const Record<AppVersion> kAppVersion;
@@ -49,6 +52,7 @@ extern const Record<DesiredApp> kDesiredApp;
 extern const Record<Notification> kAppsNotification;
 extern const Record<AppRecords> kAppRecords;
 extern const Record<AppsReport> kAppsReport;
+extern const Record<AppHistory> kAppHistory;
 extern const Record<VolumeLedger> kVolumeLedger;
 extern const Record<RunBook> kRunBook;
 extern const Record<RunRequest> kRunRequest;

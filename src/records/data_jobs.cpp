@@ -33,6 +33,7 @@ void describe(Fields& fields, DataRequest& request) {
   fields.optional("version", request.first.version);
   fields.optional("first_scales", request.first.scales);
   fields.optional("scales", request.scales);
+  describe(fields, request.origin);
   if (fields.is_reading() && request.kind == DataJobKind::kRestore && !request.source)
     throw InvalidField{"is missing", "source"};
 }

@@ -11,6 +11,7 @@
 
 #include "records/backups.h"
 #include "records/data_report.h"
+#include "records/history.h"
 
 namespace terrace::inline records {
 
@@ -28,6 +29,7 @@ struct DataRequest {
   // end.
   AppTarget first = {};
   Scales scales = {};
+  Origin origin = {};
   bool operator==(const DataRequest&) const = default;
 };
 

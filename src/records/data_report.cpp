@@ -63,6 +63,7 @@ void describe(Fields& fields, DataReport& report) {
   fields.always("jobs", report.jobs);
   fields.always("problems", report.problems);
   fields.optional("unsealed", report.unsealed);
+  fields.optional("last_backups", report.last_backups);
 }
 
 }  // namespace terrace::inline records

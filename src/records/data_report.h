@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -61,7 +62,8 @@ struct DataReport {
   NodeVolumes obsolete;             // copies that were moved away or emptied
   std::vector<DataJobReport> jobs;  // the oldest first
   std::vector<DataProblem> problems;
-  std::set<std::string> unsealed;  // the applications whose backups only the cluster's own key opens
+  std::set<std::string> unsealed;                    // the applications whose backups only the cluster's own key opens
+  std::map<std::string, int64_t> last_backups = {};  // their times, by application
 };
 
 void describe_kind(Fields& fields, DataJobKind& kind);

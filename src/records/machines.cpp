@@ -18,6 +18,7 @@ void describe(Fields& fields, Machine& machine) {
   auto ahead_s = static_cast<int32_t>(machine.clock_ahead_s);  // any node may write it, and sums must not overflow
   fields.optional("clock_ahead_seconds", ahead_s);
   machine.clock_ahead_s = ahead_s;
+  fields.optional("booted", machine.booted);
   describe(fields, machine.swarm);
   describe(fields, machine.condition);
   fields.layout = Layout::kBare;

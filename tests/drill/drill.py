@@ -106,7 +106,9 @@ def main() -> int:
         try:
             Drill(scene).run()
         except (AssertionError, subprocess.TimeoutExpired) as error:
-            print(scene.lab.logs(), *scene.history.commands[-4:], f"The drill failed: {error}", sep="\n\n")
+            # Also first, for a log that shows only the beginning.
+            failure = f"The drill failed: {error}"
+            print(failure, scene.lab.logs(), *scene.history.commands[-4:], failure, sep="\n\n")
             flags = f"-seed {options.seed}" + " -data" * options.data
             print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} {flags}")
             return 1

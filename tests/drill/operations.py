@@ -69,6 +69,19 @@ class Operations:
     def scale(self, step: Step) -> None:
         self.change(step, "notes", self.running["notes"], 0, "scale", "notes", f"web={2 + step.choice % 2}")
 
+    def restart(self, step: Step) -> None:
+        app = ("notes", "shop")[step.choice % 2]
+        self.change(step, app, self.running[app], 0, "restart", app)
+
+    def maintenance(self, step: Step) -> None:
+        with self.scene.outage(["shop"], 0, is_removal=True):
+            code = self.scene.terrace("apps", "maintenance", "shop", "on")[0]
+            self.check(step, code, 0)
+            if code == 0 and not step.fault and any(self.scene.get("shop", "") for _ in range(10)):
+                raise Violation("shop answers during its maintenance")
+            while (code := self.scene.terrace("apps", "maintenance", "shop", "off")[0]) != 0:
+                self.check(step, code, 0)
+
     def good_secret(self, step: Step) -> None:
         self.change(
             step, "notes", self.running["notes"], 0, "secret", "set", "notes", "key", text=f"good {step.choice}"

@@ -10,6 +10,7 @@ OPERATIONS = (
     *("roll", "reboot", "resize", "deploy_from_two_clones", "kill_and_repeat_a_deploy"),
 )
 DATA_OPERATIONS = ("back_up", "restore", "move")
+UPKEEP_OPERATIONS = ("restart", "maintenance")
 FAULTS = (
     *("power_cut", "cut_network", "freeze_docker") * 2,
     *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "fill_disk", "terminate"),
@@ -38,11 +39,14 @@ class Plan:
 def plan_of(seed: int, count: int, only_data: bool = False) -> Plan:
     """A longer plan of the same seed begins with the same steps."""
     dice, data_dice = random.Random(seed), random.Random(f"data {seed}")
+    upkeep_dice = random.Random(f"upkeep {seed}")
     members, workers = dice.choice((1, 3)), dice.choice((2, 3))
     steps = []
     for _ in range(count):
         operation, fault = dice.choice(OPERATIONS), dice.choice(FAULTS)
         parts = dice.choices([(operation, None), (None, fault), (operation, fault)], (5, 3, 2))[0]
+        if parts[0] and upkeep_dice.random() < 0.15:
+            parts = upkeep_dice.choice(UPKEEP_OPERATIONS), parts[1]
         if only_data or data_dice.random() < 0.15:
             parts = data_dice.choice(DATA_OPERATIONS), data_dice.choice((None, fault, fault, fault))
         steps.append(Step(*parts, dice.randrange(1 << 16), dice.choice((5, 10, 20, 40, 40, 120))))

@@ -14,6 +14,7 @@ import notes_app
 import public_shop
 from https_labs import CLIENT, HttpsCase
 from polling import until
+from starter_shop import REGISTRY
 
 INDEX = """from django.db import migrations
 
@@ -78,7 +79,11 @@ class RealApplication(RollbackCase):
         said = self.deploy_broken("can't import a module", "notes", "-set", "TAG=2", folder)
         print(said, flush=True)
         self.assertIn("No module named 'payments'", said)
+        self.assertIn("No module named 'payments'", self.diagnosis("app_rolled_back"))
         self.assertEqual(self.about()["version"], "1")
+        notes_app.push(self.swarm, "4", {"notes/migrations/0002_index.py": INDEX.replace("(text)", "(title)")})
+        self.deploy_broken("fails its migration", "notes", "-set", "TAG=4", folder)
+        self.assertIn('column "title" does not exist', self.diagnosis("app_rolled_back"))
         self.terrace("apps", "deploy", "-set", "TAG=3", folder)
         self.assertEqual(self.about(), {"version": "3", "migrations": ["0001_initial", "0002_index"], "postgresql": 17})
         answered, lost = self.swarm.answers()
@@ -86,6 +91,9 @@ class RealApplication(RollbackCase):
         self.assertEqual(lost[:10], [], self.swarm.logs())
         self.assertGreater(answered, 100)
         self.terrace("status", "-check")
+        unlisted = self.write_app("unlisted", {"services": {"web": {"image": f"{REGISTRY}/lab/notes:private"}}})
+        self.terrace("apps", "deploy", unlisted, expect=1)
+        self.assertRegex(self.diagnosis("app_failed"), "(?i)credentials|login")
 
 
 class ShopRollbackCase(RollbackCase):
@@ -113,6 +121,8 @@ class ShopRollbackCase(RollbackCase):
                 with self.subTest(what, **update):
                     said = self.deploy_broken(f"{what} {update}", "shop", self.write_shop(update, 2, **settings))
                     self.assertRegex(said, expected)
+                    if update == {"order": "start-first"}:  # the default
+                        self.assertRegex(self.diagnosis("app_rolled_back"), expected)
             self.terrace("apps", "deploy", "-timeout=4m", self.write_shop(update))
 
         self.counted(f"broken deploys with {update}", fail_in_turn)

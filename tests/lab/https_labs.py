@@ -33,6 +33,16 @@ class HttpsCase(AppsCase):
         wanted = f"version {version} 200"
         until(f"{host} has {wanted}", lambda: self.get(f"https://{host}/cgi-bin/slow") == wanted, 60)
 
+    def diagnosis(self, code: str) -> str:
+        """Returns what the command of this problem of `status` prints, and then the problem's cause."""
+
+        def find() -> dict[str, str] | None:
+            problems = json.loads(self.terrace("status", "-check", "-json", expect=None))["health"]["problems"]
+            return next((each for each in problems if each["code"] == code), None)
+
+        problem = until(f"status has {code}", find)
+        return self.terrace(*problem["command"].split()[1:], expect=None) + problem["cause"]
+
     def until_proxies_serve(self) -> None:
         def serve(status: dict) -> bool:
             workers = [each["health"] or {} for each in status["nodes"] if each["role"] == "worker"]

@@ -90,6 +90,8 @@ class Redeploys(ResultCase):
 
         self.swarm.run("kill", "-stay", *before)
         until("it waits", lambda: "waiting for the node" in self.terrace("apps", "status", "blog"), 180)
+        self.assertRegex(self.diagnosis("app_degraded"), r"waiting for the node i-\w+, which has blog_data")
+        self.assertIn("is stopped", self.diagnosis("group_capacity"))
         said = self.deploy_services("blog", {"web": picky | {"environment": {"FIX": "1"}}, "db": database}, **parts)
         self.assertIn("db runs only 0 of 1 tasks", said)
         self.swarm.run("replace", *before)

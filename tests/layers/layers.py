@@ -12,7 +12,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
-             "apps/state", "apps/registry", "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data",
+             "apps/state", "apps/history", "apps/registry", "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data",
              "apps", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "states", "health", "etcd", "nodes", "run",
                 "apps", "selftest"],

@@ -13,7 +13,7 @@ locals {
     for name in keys(local.deployed) :
     name => ["etcd/apps/versions/${name}/*", "etcd/apps/wanted/${name}.json", "etcd/apps/runs/${name}/*", "etcd/apps/bell.json"]
   }
-  readable_keys = ["etcd/apps/status.json", "etcd/settings/*"]
+  readable_keys = ["etcd/apps/history.json", "etcd/apps/status.json", "etcd/settings/*"]
 }
 
 resource "aws_iam_openid_connect_provider" "github" {

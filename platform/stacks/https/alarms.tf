@@ -44,8 +44,21 @@ resource "aws_cloudwatch_metric_alarm" "errors" {
 
   metric_query {
     id          = "percent"
-    expression  = "100 * (FILL(balancer, 0) + FILL(targets, 0)) / requests"
+    expression  = "100 * (FILL(balancer, 0) + FILL(targets, 0) * (1 - FILL(maintenance, 0))) / requests"
     return_data = true
+  }
+
+  # The load balancer can't tell a maintenance page from an error. The agent sends 1 while an application has one.
+  metric_query {
+    id = "maintenance"
+
+    metric {
+      namespace   = "Terrace"
+      metric_name = "Maintenance"
+      dimensions  = { Cluster = var.cluster_name }
+      stat        = "Maximum"
+      period      = 60
+    }
   }
 
   dynamic "metric_query" {

@@ -162,8 +162,8 @@ locals {
         Effect = "Allow"
         Action = ["s3:PutObject", "s3:DeleteObject"]
         Resource = [for name in concat(local.has_containers ? ["apps/*"] : [], [
-          "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "problems/*",
-          "repairs.json", "requests/*", "snapshots/*", "status.json",
+          "backup.json", "certificates/*", "cluster.json", "events.json", "initial-cluster", "machines.json", "nodes/*",
+          "problems/*", "repairs.json", "requests/*", "snapshots/*", "status.json",
         ]) : "${local.cloudinit_arn}/etcd/${name}"]
         Condition = local.own_buckets
       },

@@ -33,6 +33,7 @@ constexpr Command kClusterCommands[] = {
     {"down", "Destroy stacks and the stacks that depend on them", down_command},
     {"nodes", "List the cluster's nodes", nodes_command},
     {"ssh", "Open a shell on a node", ssh_command},
+    {"events", "Show what has happened in the cluster, and who did it", events_command},
     {"dashboard", "Show the status of the cluster in a browser", dashboard_command},
     {"menu", "Operate the cluster in a full-screen menu", menu_command},
     {"roll", "Replace the nodes of a role one at a time", roll_command},
@@ -222,8 +223,7 @@ bool names_stacks(Context& context, const Command& command, const Arguments& arg
   constexpr std::array<std::string_view, 5> kOnStacks = {"plan", "apply", "destroy", "refresh", "import"};
   if (arguments.empty() || std::find(kOnStacks.begin(), kOnStacks.end(), command.name) == kOnStacks.end()) return false;
   const std::string& last = arguments.back();
-  return last == "all" || last == terrace::cluster::kExistingStacks ||
-         (hcl::is_identifier(last) && has_configuration(context, cluster + "/stacks/" + last));
+  return hcl::is_identifier(last) && selects_stacks(context, last, cluster);
 }
 
 // Returns whether the arguments end like those of "terrace import ADDRESS ID". The name of a stack has no dot.

@@ -50,6 +50,7 @@ int certs_command(Context& context, const Arguments& arguments);
 int cloudtrail_command(Context& context, const Arguments& arguments);
 int config_command(Context& context, const Arguments& arguments);
 int console_command(Context& context, const Arguments& arguments);
+int events_command(Context& context, const Arguments& arguments);
 int dashboard_command(Context& context, const Arguments& arguments);
 int doctor_command(Context& context, const Arguments& arguments);
 int down_command(Context& context, const Arguments& arguments);

@@ -110,7 +110,7 @@ std::vector<std::string> completions(Context& context, const std::string& line) 
     found.merge(listed(help, kOptionsHeading));
     if (subcommands.empty() && help.find("STACK") != std::string::npos) {
       for (std::string& name : stack_names(context)) found.insert(std::move(name));
-      if (is_cluster_directory(context.files)) found.insert({"all", "existing"});
+      if (is_cluster_directory(context.files)) found.insert({"all", cluster::kExistingStacks});
     }
   }
   std::vector<std::string> fitting;

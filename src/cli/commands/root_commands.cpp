@@ -104,7 +104,10 @@ class RootRun {
     Signals signals(context_);
     start();
     bool good = make_plan("OperationTypeApply");
-    if (good) good = approve_and_apply(signals);
+    if (good) {
+      good = approve_and_apply(signals);
+      guard_.record(operation_->run().plan(), good);
+    }
     close();
     return good ? 0 : 1;
   }
@@ -137,7 +140,10 @@ class RootRun {
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
     flags_.auto_approve = true;  // a saved plan is applied without a question
-    if (good) good = approve_and_apply(signals);
+    if (good) {
+      good = approve_and_apply(signals);
+      guard_.record(operation_->run().plan(), good);
+    }
     close();
     return good ? 0 : 1;
   }

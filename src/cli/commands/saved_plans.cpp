@@ -138,8 +138,7 @@ Diagnostics conflicting_option_error(const std::string& option) {
 
 bool names_file(Context& context, const std::string& argument) {
   if (argument.find('/') != std::string::npos && !context.files.exists(argument + "/.")) return true;
-  if (argument == "all" || argument == cluster::kExistingStacks || has_configuration(context, "stacks/" + argument))
-    return false;
+  if (selects_stacks(context, argument)) return false;
   const Result<FileInfo, FileError> info = context.files.info(argument);
   return info ? !info->is_directory : argument.find('.') != std::string::npos;
 }

@@ -57,8 +57,7 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
   Signals signals(context);
-  if (flags.out == "all" || flags.out == cluster::kExistingStacks ||
-      (!flags.out.empty() && has_configuration(context, "stacks/" + flags.out)))
+  if (selects_stacks(context, flags.out))
     return context.fail("Invalid value for -out",
                         fmt::format("\"terrace apply {0}\" would mean the stacks, not the plan. Choose another name, "
                                     "such as {0}.tfplan.",

@@ -15,6 +15,11 @@ bool has_configuration(Context& context, const std::string& directory) {
   return false;
 }
 
+bool selects_stacks(Context& context, const std::string& word, const std::string& directory) {
+  return word == "all" || word == cluster::kExistingStacks ||
+         (!word.empty() && has_configuration(context, directory + "/stacks/" + word));
+}
+
 void warn_of_overridden_values(Context& context) {
   TerminalReporter(context, false).note_once(cluster::overridden_warning(context.files, context.environment.all()));
 }

@@ -12,6 +12,7 @@
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
 #include "cluster/wake_nodes.h"
+#include "compose/https_label.h"
 #include "node/apps/deploy/deployment.h"
 
 namespace terrace::cluster {
@@ -49,6 +50,14 @@ Result<const ServiceView*> find_service(const AppReport& app, const std::string&
   const auto found = std::ranges::find(app.services, service, &ServiceView::name);
   if (found == app.services.end()) return unknown_service(app.name, service);
   return &*found;
+}
+
+std::map<std::string, std::string> owners_of_hosts(const AppsReport& report) {
+  std::map<std::string, std::string> owners;
+  for (const AppReport& app : report.applications) {
+    for (const std::string& host : app.hosts()) owners.emplace(compose::host_part(host), app.name);
+  }
+  return owners;
 }
 
 Failure<Error> unknown_app(const std::string& app) {
@@ -208,6 +217,8 @@ Result<DesiredApp> Apps::read_desired(const std::string& app, StoredObject* obje
   if (running != nullptr) {
     desired.version = running->version;
     desired.scales = running->scales;
+    desired.restarts = running->restarts;
+    if (running->maintenance) desired.maintenance = Maintenance{true, "", *running->maintenance};
   }
   if (!std::exchange(has_made_up_, true))
     reporter.caution(loss.message + ". This command starts from the version and the scales that run.");
@@ -227,27 +238,43 @@ Status<> Apps::follow_report(const std::string& app, DesiredApp& desired) {
   if (reported->state != "rolled back") return {};
   desired.version = reported->version;
   desired.scales = reported->scales;
+  desired.restarts = reported->restarts;
   return {};
 }
 
-Result<std::string> Apps::update_desired(const std::string& app, const std::function<Status<>(DesiredApp&)>& change) {
+Change Apps::new_change(const std::string& action, const std::string& detail) const {
+  return {cluster.random.uuid(), action, one_line(detail), whole_seconds(cluster.aws_time()), cluster.origin()};
+}
+
+Result<std::string> Apps::update_desired(const std::string& app, const Change& change, const Edit& edit) {
+  TRY(edit_desired(app, [&](DesiredApp& desired) -> Status<> {
+    TRY(follow_report(app, desired));
+    if (desired.is_removed) {
+      desired.scales.clear();
+      desired.maintenance.reset();
+    }
+    desired.unlists = false;
+    TRY(edit(desired));
+    desired.request = change.id;
+    desired.change = change;
+    desired.who = cluster.who;
+    desired.time = rfc3339(cluster.loop.clock().wall());
+    return {};
+  }));
+  return change.id;
+}
+
+Status<> Apps::edit_desired(const std::string& app, const Edit& edit) {
   constexpr int kAttempts = 5;
   for (int i = 0; i < kAttempts; ++i) {
     StoredObject before;
     DesiredApp desired = TRY(read_desired(app, &before));
-    TRY(follow_report(app, desired));
-    if (desired.is_removed) desired.scales.clear();
-    desired.unlists = false;
-    TRY(change(desired));
-    desired.request = cluster.random.uuid();
-    desired.who = cluster.who;
-    desired.time = rfc3339(cluster.loop.clock().wall());
+    TRY(edit(desired));
     const Status<> written = run("Sending the request", kDesiredApp.of(app).update(store(), before, desired));
     if (!written.ok() && written.error().code == Error::kConflict) continue;
     TRY(written);
     has_request_ = true;
-    TRY(notify_leader());
-    return desired.request;
+    return notify_leader();
   }
   return fail_with(Error::kConflict, "Failed to send the request",
                    app + " is being changed by someone else. Try again.");

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -30,6 +31,8 @@ Status<> check_cluster_name(const std::string& name);
 // Returns null if the report lacks the application.
 const AppReport* find_app(const AppsReport& report, const std::string& app);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
+// Returns the application of each public host.
+std::map<std::string, std::string> owners_of_hosts(const AppsReport& report);
 Failure<Error> unknown_app(const std::string& app);
 Failure<Error> unknown_service(const std::string& app, const std::string& service);
 Failure<Error> agent_too_old(const std::string& feature);
@@ -69,9 +72,13 @@ class Apps {
   // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
   // look-up of tags, migrations, and a version or scale that was rolled back.
   Status<> follow_report(const std::string& app, DesiredApp& desired);
-  // Updates the desired state of `app` and returns the ID of the request. `change` is called again after a concurrent
-  // write.
-  Result<std::string> update_desired(const std::string& app, const std::function<Status<>(DesiredApp&)>& change);
+  // Returns a change by this user, with a new ID.
+  Change new_change(const std::string& action, const std::string& detail = "") const;
+  // Updates the desired state of `app`, and notifies the swarm leader. `edit` is called again after a concurrent write.
+  using Edit = std::function<Status<>(DesiredApp&)>;
+  Status<> edit_desired(const std::string& app, const Edit& edit);
+  // The same as a new request. Returns its ID.
+  Result<std::string> update_desired(const std::string& app, const Change& change, const Edit& edit);
   // Stores another kind of request.
   template <typename T>
   Status<> send(const Record<T>& record, T request) {

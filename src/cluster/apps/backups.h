@@ -11,6 +11,10 @@ namespace terrace::cluster {
 
 // Returns "512 B" or "1.5 GiB".
 std::string size_text(uint64_t bytes);
+// Returns "512 MiB of 2.0 GiB".
+inline std::string space_text(const Space& space) {
+  return size_text(space.used) + " of " + size_text(space.size);
+}
 // Returns "shop_data, the database".
 std::string contents_of(const AppBackup& backup);
 

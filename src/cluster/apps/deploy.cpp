@@ -6,7 +6,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/apps/rotate.h"
-#include "compose/https_label.h"
+#include "cluster/apps/timeline.h"
 #include "compose/stack.h"
 #include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
@@ -100,11 +100,7 @@ class DeployChecks {
       return agent_too_old("the label terrace.https");
     if (!report_.time.empty() && !report_.more_domains && node::has_route_options(composition))
       return agent_too_old("the paths, redirects and timeouts of terrace.https");
-    std::map<std::string, std::string> owners;
-    for (const AppReport& other : report_.applications) {
-      for (const std::string& host : other.hosts()) owners.emplace(compose::host_part(host), other.name);
-    }
-    TRY(checked(node::check_hosts_are_free(app_.name, composition, owners)));
+    TRY(checked(node::check_hosts_are_free(app_.name, composition, owners_of_hosts(report_))));
     return apps_.settings() ? checked(node::check_certificate(composition, apps_.settings()->https)) : Status<>();
   }
 
@@ -226,6 +222,45 @@ bool has_failed(const AppReport& app, const std::string& version) {
   return has_failed;
 }
 
+Result<std::string> version_of_entry(Apps& apps, const std::string& app, const std::string& name) {
+  const std::string advice = fmt::format("To list the entries, run \"terrace apps history {}\".", app);
+  const std::vector<HistoryEntry> entries = TRY(read_history(apps, app));
+  const auto entry = std::ranges::find(entries, name, &HistoryEntry::name);
+  if (entry == entries.end()) return refuse(fmt::format("The history of {} has no entry {}", app, name), advice);
+  if (entry->version.empty())
+    return refuse(fmt::format("{} of {} has no version", name, app),
+                  fmt::format("That {} has deployed nothing. {}", entry->change.action, advice));
+  return entry->version;
+}
+
+bool keeps_running(const ServiceView& service) {
+  return service.phase != ServicePhase::kIdle && service.phase != ServicePhase::kDone && service.desired > 0;
+}
+
+Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const AppReport& app,
+                                                     const std::optional<std::string>& name) {
+  if (name) {
+    if (keeps_running(*TRY(find_service(app, *name)))) return std::vector{*name};
+    return refuse(
+        fmt::format("{} of {} has no task to restart", *name, app.name),
+        fmt::format("It runs once, has a schedule or has no replicas. To run it now, run \"terrace apps run {} {}\".",
+                    app.name, *name));
+  }
+  std::vector<std::string> names;
+  for (const ServiceView& each : app.services) {
+    if (!keeps_running(each)) continue;
+    if (!each.has_volumes) names.push_back(each.name);
+    if (each.has_volumes)
+      reporter.note(
+          fmt::format("{0} is left running, because it has a local volume and must stop before it starts. To "
+                      "restart it, run \"terrace apps restart {1} {0}\".",
+                      each.name, app.name));
+  }
+  if (!names.empty()) return names;
+  return refuse(app.name + " has no service to restart",
+                fmt::format("\"terrace apps status {}\" lists its services.", app.name));
+}
+
 }  // namespace
 
 Result<DeployPlan> plan_deploy(Apps& apps, const AppFolder& folder) {
@@ -243,7 +278,9 @@ Result<AppRequest> deploy(Apps& apps, DeployPlan plan) {
   TRY(keep_running_secrets(apps, plan));
   version.secrets = TRY(store_secrets(apps, plan));
   const std::string name = TRY(apps.add_version(app.name, app.version, std::move(version)));
-  const std::string id = TRY(apps.update_desired(app.name, [&](DesiredApp& desired) -> Status<> {
+  Change change = apps.new_change("deploy");
+  change.origin.commit = plan.commit;
+  const std::string id = TRY(apps.update_desired(app.name, change, [&](DesiredApp& desired) -> Status<> {
     TRY(may_deploy(app.name, desired));
     desired.version = name;
     desired.looks_up = desired.migrates = true;
@@ -259,7 +296,8 @@ Result<AppRequest> deploy(Apps& apps, DeployPlan plan) {
   return AppRequest{app.name, id, fmt::format("Deploying {}, version {}{}", app.name, name, from)};
 }
 
-Result<AppRequest> roll_back(Apps& apps, const std::string& app, const std::optional<std::string>& version) {
+Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<std::string> version) {
+  if (version && version->starts_with('v')) version = TRY(version_of_entry(apps, app, *version));
   const AppsReport report = TRY(apps.report());
   const std::vector<Apps::Version> versions = TRY(apps.versions(app));
   if (versions.empty()) return unknown_app(app);
@@ -277,7 +315,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, const std::opti
     return refuse(
         version ? fmt::format("{} has no version {}", app, *version) : app + " has no earlier version that has run",
         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
-  const std::string id = TRY(apps.update_desired(app, [&](DesiredApp& desired) {
+  const std::string id = TRY(apps.update_desired(app, apps.new_change("rollback"), [&](DesiredApp& desired) {
     desired.version = chosen->name;
     desired.looks_up = false;
     desired.migrates = !is_good(*chosen);
@@ -295,14 +333,32 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
       return refuse(fmt::format("{} of {} can't be scaled", service, app),
                     "It is a migration or has a schedule, and each of its runs is one task.");
   }
-  const std::string id = TRY(apps.update_desired(app, [&](DesiredApp& desired) {
-    for (const auto& [service, count] : changes) {
-      desired.scales.erase(service);
-      if (count) desired.scales[service] = *count;
-    }
-    return Status<>();
-  }));
+  std::vector<std::string> words;
+  for (const auto& [service, count] : changes)
+    words.push_back(service + "=" + (count ? std::to_string(*count) : "file"));
+  const std::string id =
+      TRY(apps.update_desired(app, apps.new_change("scale", joined(words, " ")), [&](DesiredApp& desired) {
+        for (const auto& [service, count] : changes) {
+          desired.scales.erase(service);
+          if (count) desired.scales[service] = *count;
+        }
+        return Status<>();
+      }));
   return AppRequest{app, id};
+}
+
+Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service) {
+  const AppsReport all = TRY(apps.report());
+  const AppReport report = TRY(apps.report_of(all, app));
+  if (!all.features.contains(feature::kRestart)) return agent_too_old("a restart");
+  const std::vector<std::string> names = TRY(services_to_restart(apps.reporter, report, service));
+  const Change change = apps.new_change("restart", joined(names));
+  const std::string id = TRY(apps.update_desired(app, change, [&](DesiredApp& desired) -> Status<> {
+    if (desired.is_removed) return unknown_app(app);
+    for (const std::string& name : names) desired.restarts[name] = change.id.substr(0, 8);
+    return {};
+  }));
+  return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", true};
 }
 
 Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved) {
@@ -313,7 +369,7 @@ Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approv
     TRY(apps.reporter.confirm({"Removal", fmt::format("Do you really want to remove {}?", app),
                                fmt::format("Tasks to stop: {}. Volumes stay on the nodes.{}", report.running(),
                                            report.who == "repository" ? returns : "")}));
-  const std::string id = TRY(apps.update_desired(app, [](DesiredApp& desired) {
+  const std::string id = TRY(apps.update_desired(app, apps.new_change("remove"), [](DesiredApp& desired) {
     desired.is_removed = true;
     return Status<>();
   }));

@@ -1,4 +1,4 @@
-// Deploys, rolls back, scales and removes an application. Each stores a request for the swarm leader.
+// Deploys, rolls back, scales, restarts and removes an application. Each stores a request for the swarm leader.
 #pragma once
 
 #include <map>
@@ -14,6 +14,7 @@ struct AppRequest {
   std::string id;
   std::string heading = {};  // says what has begun
   std::string secret = {};   // the key whose new value it deploys
+  bool restarts = false;
 };
 
 struct DeployedVersion {
@@ -30,18 +31,22 @@ struct DeployPlan {
   std::set<std::string> changed_secrets;
   bool awaits_database = false;
   bool unlists = false;
+  std::string commit;  // as in Origin
 };
 
 // Only reads, and makes every check.
 Result<DeployPlan> plan_deploy(Apps& apps, const AppFolder& folder);
 Result<AppRequest> deploy(Apps& apps, DeployPlan plan);
 
-// Without a `version`, deploys the last earlier one that has run.
-Result<AppRequest> roll_back(Apps& apps, const std::string& app, const std::optional<std::string>& version);
+// `version` may also name an entry of the history: "v12". Without it, deploys the last earlier version that has run.
+Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<std::string> version);
 
 // A service without a number gets that of its file again.
 using ScaleChanges = std::map<std::string, std::optional<uint64_t>>;
 Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes);
+
+// Without a `service`, restarts those that keep running and have no local volume.
+Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service);
 
 Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved);
 

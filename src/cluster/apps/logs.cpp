@@ -4,6 +4,7 @@
 #include <re2/re2.h>
 #include <algorithm>
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/wait.h"
 
@@ -12,18 +13,17 @@ namespace terrace::cluster {
 namespace {
 
 constexpr Duration kLogPollInterval = std::chrono::milliseconds(500);
-constexpr Duration kResponseTimeout = std::chrono::minutes(2);
 constexpr Duration kOverlap = std::chrono::seconds(5);
 constexpr Duration kGroupPollInterval = std::chrono::seconds(2);
 constexpr Duration kLastLinesDelay = std::chrono::seconds(6);  // until CloudWatch shows what Docker sent at the end
 constexpr Duration kClockTolerance = std::chrono::minutes(1);
-constexpr Duration kTaskOutputAge = std::chrono::hours(1);
 
 class LogListing {
  public:
   LogListing(Apps& apps, const LogOptions& options) : apps_(apps), options_(options) {}
 
   Status<> run(const std::string& app, const std::string& name) {
+    if (options_.requests) return show_requests(app, name);
     TRY(open(app));
     if (name.empty()) return show_all();
     if (const auto service = std::ranges::find(app_.services, name, &ServiceView::name); service != app_.services.end())
@@ -47,9 +47,29 @@ class LogListing {
     return found != nullptr || !sources_.group.empty() ? Status<>() : unknown_app(app);
   }
 
+  Status<> show_requests(const std::string& app, const std::string& service) {
+    const AppsReport report = TRY(apps_.report());
+    app_ = TRY(apps_.report_of(report, app));
+    if (!report.features.contains(feature::kRequestLogs)) return agent_too_old("-requests");
+    if (!service.empty()) TRY(find_service(app_, service));
+    LogRequest request = selection(options_.tail);
+    request.service = service;
+    request.requests = true;
+    LogReader reader(apps_, std::move(request));
+    LogResponse first = TRY(reader.next());
+    if (first.lines.empty() && first.error.empty())
+      apps_.reporter.note(fmt::format("The proxies have no matching request to {}.", app));
+    return show(reader, std::move(first));
+  }
+
+  LogRequest selection(int tail) const {
+    return {app_.name, "", static_cast<uint64_t>(tail), options_.since, "", options_.until, options_.pattern};
+  }
+
+  // Neither CloudWatch nor an older agent searches, so show() does.
   LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
-    LogRequest request{app_.name, service, static_cast<uint64_t>(options_.tail), ""};
-    if (options_.since > Duration{0}) request.since = rfc3339(apps_.cluster.loop.clock().wall() - options_.since);
+    LogRequest request = selection(node::is_search(selection(0)) ? kMaxLogLines : options_.tail);
+    request.service = service;
     LogReader reader(apps_, std::move(request));
     if (is_in_group) reader.use_group(sources_.group, std::move(services));
     return reader;
@@ -83,7 +103,7 @@ class LogListing {
 
   Status<> show(LogReader reader) {
     LogResponse first = TRY(reader.next());
-    if (first.lines.empty() && reader.uses_group() && options_.since == Duration{0})
+    if (first.lines.empty() && reader.uses_group() && options_.since.empty() && !node::is_search(selection(0)))
       apps_.reporter.note(
           fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
                       "cluster.tfvars, add -from-nodes.",
@@ -93,12 +113,10 @@ class LogListing {
 
   Status<> show(LogReader& reader, LogResponse response) {
     size_t width = 0;
-    while (true) {
-      for (const LogLine& line : response.lines) {
-        width = std::max(width, line.task.size());
-        apps_.reporter.event({{"task", line.task}, {"text", line.text}, {"time", line.time}},
-                             fmt::format("{:<{}} | {}", line.task, width, line.text));
-      }
+    for (int tail = options_.tail;; tail = kMaxLogLines) {
+      if (node::is_search(selection(tail))) node::select_lines(selection(tail), &response.lines);
+      for (const LogLine& line : response.lines) width = std::max(width, line.task.size());
+      for (const LogLine& line : response.lines) show_line(line, width);
       // A node that is down must not end the following of the others.
       if (!response.error.empty() && (!options_.follows || width == 0))
         return fail_with(Error::kOther, fmt::format("Not all logs of {} can be read", app_.name), response.error + ".");
@@ -106,6 +124,14 @@ class LogListing {
       if (reader.uses_group()) pause(apps_.cluster.loop, apps_.reporter, kGroupPollInterval);
       response = TRY(reader.next());
     }
+  }
+
+  void show_line(const LogLine& line, size_t width) {
+    constexpr size_t kToMilliseconds = 23;
+    nlohmann::ordered_json json{{"task", line.task}, {"text", line.text}, {"time", line.time}};
+    if (line.request) json["request"] = json_of(*line.request);
+    const std::string time = options_.shows_times || line.request ? line.time.substr(0, kToMilliseconds) + "Z " : "";
+    apps_.reporter.event(json, fmt::format("{}{:<{}} | {}", time, line.task, width, line.text));
   }
 
   Apps& apps_;
@@ -171,7 +197,8 @@ Result<LogResponse> LogReader::last(int64_t ended) {
 
 Result<LogResponse> LogReader::read(bool is_last) {
   if (!group_) return read_from_leader();
-  Result<std::vector<LogLine>, aws::ApiError> lines = group_->next(apps_.cluster.aws_time(), is_last);
+  Result<std::vector<LogLine>, aws::ApiError> lines = group_->next(
+      std::min(apps_.cluster.aws_time(), aws::parse_timestamp(request_.until).value_or(Duration::max())), is_last);
   if (lines.ok()) {
     has_read_group_ = true;
     return LogResponse{std::move(*lines), ""};
@@ -206,9 +233,10 @@ Result<LogResponse> LogReader::request_lines() {
   std::optional<LogResponse> response;
   const WaitOptions wait{
       .interval = kLogPollInterval,
-      .timeout = kResponseTimeout,
+      .timeout = timeout_,
       .timed_out = {Error::kTimeout, "The swarm is not responding",
-                    "No manager has sent the logs in two minutes. To see why, run \"terrace status\"."}};
+                    fmt::format("No manager has sent the logs in {}. To see why, run \"terrace status\".",
+                                elapsed_text(timeout_))}};
   pause(loop, apps_.reporter, kLogPollInterval);
   const Status<> waited = wait_until(loop, apps_.reporter, wait, [&]() -> Result<Poll> {
     response = TRY(apps_.run("Reading the logs", kLogResponse.of(id).read(apps_.store()))).value;

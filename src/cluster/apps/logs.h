@@ -12,7 +12,8 @@
 
 namespace terrace::cluster {
 
-inline constexpr int kMaxLogLines = 10000;
+inline constexpr int kMaxLogLines = node::kMaxLogLines;
+inline constexpr Duration kTaskOutputAge = std::chrono::hours(1);
 
 // Where the lines of an application's services are.
 struct LogSources {
@@ -29,6 +30,8 @@ class LogReader {
 
   // Reads this log group instead of asking the swarm leader, unless the credentials may not read it.
   void use_group(const std::string& group, LogGroupReader::Services services);
+  // For the response of the swarm leader.
+  void set_timeout(Duration timeout) { timeout_ = timeout; }
   bool uses_group() const { return group_.has_value(); }
 
   // Returns the lines that no earlier call has returned.
@@ -44,6 +47,7 @@ class LogReader {
 
   Apps& apps_;
   LogRequest request_;
+  Duration timeout_ = std::chrono::minutes(2);
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
@@ -57,7 +61,11 @@ LogReader task_output(Apps& apps, const LogSources& sources, const std::string& 
 
 struct LogOptions {
   int tail = 100;
-  Duration since{0};
+  std::string since;  // these three as in LogRequest
+  std::string until;
+  std::string pattern;
+  bool requests = false;
+  bool shows_times = false;
   bool follows = false;
   bool from_nodes = false;
 };

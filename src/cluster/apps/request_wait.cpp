@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include "base/age.h"
 #include "cluster/apps/logs.h"
 #include "cluster/wait.h"
@@ -144,10 +145,14 @@ void report_success(Reporter& reporter, const AppReport& app) {
           fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
                       "during the deploy. Each node runs the image that it finds under that tag.",
                       each.image));
+    if (each.warnings.contains(warning_code::kNoServers)) warnings.insert(each.warnings.at(warning_code::kNoServers));
     if (each.phase != ServicePhase::kDone && each.running < each.desired)
       warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
                                   each.why.empty() ? "." : ": ", each.why));
   }
+  if (app.maintenance)
+    warnings.insert(fmt::format(
+        "Its requests get the maintenance page. To end that, run \"terrace apps maintenance {} off\".", app.name));
   for (const std::string& warning : warnings) reporter.caution(warning);
 }
 
@@ -196,6 +201,10 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
       return run_output(apps, sources, *migration, kLinesShown).last(migration->ended);
     });
   const std::string why = app.why.empty() ? "" : app.why + "\n";
+  if (request.restarts && app.failed == app.version)
+    return fail_with(Error::kOther, "Failed to restart " + app.name,
+                     fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
+                                 app.running(), app.desired(), app.name));
   if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && secret.empty())
     return fail_with(Error::kOther,
                      fmt::format("Failed to {} {}", app.rejected_secrets.empty() ? "scale" : "change", app.name),
@@ -206,6 +215,22 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
       secret.empty() ? fmt::format("Version {} of {} failed", app.failed, app.name)
                      : fmt::format("Failed to deploy the new value of {} to {}", secret, app.name),
       fmt::format("{}{} For details, run \"terrace apps logs {}\".", why, state_after_failure(app, secret), app.name));
+}
+
+void report_last_failure(Apps& apps, const AppReport& app) {
+  std::string task, version = app.version;
+  for (const ServiceView& each : app.services) task = task.empty() ? each.failed_task : task;
+  const bool is_recent = whole_seconds(apps.cluster.aws_time() - kTaskOutputAge) < app.since;
+  const Run* migration = is_recent && task.empty() ? failed_migration(app) : nullptr;
+  if (is_recent && task.empty()) std::tie(task, version) = std::tie(app.failed_task, app.failed);
+  if (task.empty() && migration == nullptr) return;
+  report_output(apps, app.name, version, migration != nullptr ? migration->service : service_of_task(task),
+                [&](const LogSources& sources) {
+                  LogReader reader = migration != nullptr ? run_output(apps, sources, *migration, kLinesShown)
+                                                          : task_output(apps, sources, app.name, task, kLinesShown);
+                  reader.set_timeout(kReportGracePeriod);
+                  return reader.next();
+                });
 }
 
 std::vector<std::string> overrides_of(const AppReport& app) {

@@ -19,4 +19,7 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
 // Returns a sentence for each setting that takes the place of the application's files, or of the value in SSM.
 std::vector<std::string> overrides_of(const AppReport& app);
 
+// Reports the last lines of a task that keeps a service from running, or that has lately failed a deploy.
+void report_last_failure(Apps& apps, const AppReport& app);
+
 }  // namespace terrace::cluster

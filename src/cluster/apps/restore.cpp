@@ -12,7 +12,6 @@
 #include "cluster/apps/backups.h"
 #include "cluster/data_requests.h"
 #include "compose/files.h"
-#include "compose/https_label.h"
 #include "node/apps/data/backup_bucket.h"
 #include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_plans.h"
@@ -170,11 +169,7 @@ class Restore {
         TRY(apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_)));
     use_own_images();
     composition_ = TRY(checked(node::read_composition(target_, application_.version.files, apps_.variables(target_))));
-    std::map<std::string, std::string> owners;
-    for (const AppReport& other : report_.applications) {
-      for (const std::string& host : other.hosts()) owners.emplace(compose::host_part(host), other.name);
-    }
-    Status<AppProblem> fits = node::check_hosts_are_free(target_, composition_, owners);
+    Status<AppProblem> fits = node::check_hosts_are_free(target_, composition_, owners_of_hosts(report_));
     if (fits.ok() && apps_.settings()) fits = node::check_certificate(composition_, apps_.settings()->https);
     if (fits.ok()) fits = node::check_listed(target_, composition_, apps_.listed(target_));
     if (fits.ok()) return {};

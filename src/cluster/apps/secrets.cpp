@@ -73,12 +73,13 @@ Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app,
     running->version.secrets[key] = stored;
     holder = TRY(apps.add_version(app, before.version, running->version));
   }
-  const std::string id = TRY(apps.update_desired(app, [&](DesiredApp& desired) -> Status<> {
-    if (desired.is_removed || (holder && desired.request != before.request))
-      return refuse("Somebody else has changed " + app, "Set the secret again.");
-    if (holder) desired.version = *holder;
-    return {};
-  }));
+  const std::string id =
+      TRY(apps.update_desired(app, apps.new_change("secret", key), [&](DesiredApp& desired) -> Status<> {
+        if (desired.is_removed || (holder && desired.request != before.request))
+          return refuse("Somebody else has changed " + app, "Set the secret again.");
+        if (holder) desired.version = *holder;
+        return {};
+      }));
   return std::optional(
       AppRequest{app, id, fmt::format("{} of {} is set. Deploying it to the services that use it", key, app), key});
 }

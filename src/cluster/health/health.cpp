@@ -349,7 +349,8 @@ class Judge {
     const int64_t launched_s = std::find_if(group.nodes.begin(), group.nodes.end(), [&](const Node& node) {
                                  return node.id == ids[0];
                                })->launched_s;
-    const char* why = !etcd_works_ ? "Nodes register when etcd has a quorum."
+    const char* why = !etcd_works_                         ? "Nodes register when etcd has a quorum."
+                      : observed_.is_down_in_swarm(ids[0]) ? "The node was running, and has stopped responding."
                       : facts_.now_s - launched_s < kBootTimeout_s
                           ? "A new node needs a few minutes to boot and register."
                           : "The node is down, cannot reach etcd, or could not fetch its configuration.";

@@ -27,6 +27,7 @@ struct Problem {
   std::string cause;
   std::string command;
   std::vector<std::string> nodes = {};  // the affected instances
+  std::string app = {};                 // the affected application
 };
 
 // The code of the one problem that does not go away by waiting.

@@ -26,6 +26,12 @@ class AppJudge {
   void run() {
     judge_state();
     judge_schedules();
+    if (app_.maintenance) {
+      add(Level::kNotice, "app_maintenance", "is in maintenance",
+          fmt::format("{} turned it on {} ago. Its requests get 503.", app_.maintenance->origin.who,
+                      age_text(app_.maintenance->time, now_s_)));
+      problems_.back().command = fmt::format("terrace apps maintenance {} off", app_.name);
+    }
     for (const ServiceView& service : app_.services) judge_service(service);
     for (const std::string& key : app_.rejected_secrets)
       add(Level::kNotice, "app_secret_rejected", "runs with an earlier value of the secret " + key,
@@ -34,9 +40,14 @@ class AppJudge {
 
  private:
   void add(Level level, const std::string& code, const std::string& predicate, const std::string& cause) {
-    problems_.push_back({level, HealthArea::kApplications, code,
-                         fmt::format("The application {} {}", app_.name, predicate), cause,
-                         "terrace apps status " + app_.name});
+    problems_.push_back({level,
+                         HealthArea::kApplications,
+                         code,
+                         fmt::format("The application {} {}", app_.name, predicate),
+                         cause,
+                         "terrace apps status " + app_.name,
+                         {},
+                         app_.name});
   }
 
   std::string cause_or(const char* otherwise) const {
@@ -89,9 +100,14 @@ class AppJudge {
     for (const ServiceView& each : app_.services) {
       const auto run = last.find(each.name);
       if (each.schedule.empty() || run == last.end() || run->second.state == RunState::kSucceeded) continue;
-      problems_.push_back({Level::kWarning, HealthArea::kApplications, "app_run_failed",
+      problems_.push_back({Level::kWarning,
+                           HealthArea::kApplications,
+                           "app_run_failed",
                            fmt::format("The last scheduled run of {} in {} failed", each.name, app_.name),
-                           run->second.why + ".", fmt::format("terrace apps logs {} {}", app_.name, run->second.id)});
+                           run->second.why + ".",
+                           fmt::format("terrace apps logs {} {}", app_.name, run->second.id),
+                           {},
+                           app_.name});
     }
   }
 
@@ -149,6 +165,7 @@ void add_backup_problems(const DataReport& data, std::vector<Problem>& problems)
     Problem problem{Level::kWarning, HealthArea::kApplications,
                     each.code,       fmt::format("The backups{} are failing", of),
                     each.cause,      "terrace apps backup " + each.app};
+    problem.app = each.app;
     if (each.code == data_code::kOverdue) problem.summary = fmt::format("A backup{} is overdue", of);
     if (each.code == data_code::kDamaged) {
       problem.summary = fmt::format("The backups{} may be damaged", of);

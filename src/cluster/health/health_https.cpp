@@ -57,11 +57,15 @@ void judge_hosts(const AppsReport& report, std::vector<Problem>& problems) {
     if (outside.empty()) continue;
     const bool is_off = https.domain.empty();
     problems.push_back(
-        {Problem::Level::kWarning, HealthArea::kApplications, "app_not_public",
+        {Problem::Level::kWarning,
+         HealthArea::kApplications,
+         "app_not_public",
          fmt::format("The application {} can't be reached at {}", app.name, joined(outside)),
          is_off ? std::string("The cluster has no HTTPS. Set public_https, or remove the label terrace.https.")
                 : fmt::format("The certificate is for {}. Change the label terrace.https.", https.names_text()),
-         "terrace apps status " + app.name});
+         "terrace apps status " + app.name,
+         {},
+         app.name});
   }
 }
 

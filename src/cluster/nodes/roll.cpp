@@ -77,7 +77,9 @@ class Roll {
     TRY(lock_.renew());
     if (!options_.approved) TRY(refresh());
     TRY(options_.back ? restore_launch(*record_.before) : record_old_launch(outdated));
-    return replace_nodes();
+    Status<> replaced = replace_nodes();
+    lock_.record("roll", role_, count_text(std::ssize(outdated), "node") + " to replace.", replaced.ok());
+    return replaced;
   }
 
   Status<> refresh() {

@@ -2,6 +2,7 @@
 
 #include "node/apps/announcement.h"
 #include "node/apps/runs/secret_users.h"
+#include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/stalled_updates.h"
 #include "node/runtime/background_task.h"
@@ -18,6 +19,7 @@ Applications::Applications(const Parts& parts)
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
       observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.has_old_agents, parts.log),
                 parts.clock),
+      history_(parts.store, desired_, observed_, parts.clock),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
                   parts.settings, stacks_.settings()),
@@ -40,14 +42,15 @@ Applications::Applications(const Parts& parts)
       database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
                          parts.settings, join_path(parts.root, "run/docker.sock")}),
       databases_(parts.loop, parts.store, database_effects_, parts.log),
-      rebalancer_(parts.docker, observed_, parts.clock, parts.log),
-      routes_(parts.docker, observed_, parts.clock, parts.log),
+      rebalancer_(parts.docker, observed_, history_, parts.clock, parts.log),
+      routes_(parts.docker, observed_, history_, parts.clock, parts.log),
       gossip_(parts.docker, observed_, parts.clock),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
           [this] { return volumes_.read_all_volumes(); }, parts.log),
       publisher_(parts.store, parts.clock, *parts.activity),
-      logs_(parts.loop, parts.store, parts.docker, observed_, parts.log),
+      logs_(parts.loop, parts.store, parts.docker, observed_,
+            RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
       warnings_(parts.log) {}
 
 Task<bool> Applications::run_stage(const char* subject, Task<Status<>> stage) {
@@ -69,6 +72,7 @@ Task<void> Applications::reconcile(bool became_leader) {
     stacks_.reset();
     desired_.reset();
     observed_.reset();
+    history_.reset();
     repository_.reset();
     volumes_.reset();
     runs_.reset();
@@ -109,6 +113,7 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(can_return));
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     co_await change_applications(was_busy);
+    co_await run_stage("recording the history", history_.reconcile(data_.is_loaded() ? &data_.book() : nullptr));
   } else if (unreadable_.empty() && !(desired_.error() && needs_operator(*desired_.error()))) {
     co_return;  // the next pass may know everything
   }
@@ -121,7 +126,7 @@ Task<void> Applications::change_applications(bool was_busy) {
     co_await run_stage("the jobs on data", data_.reconcile(was_busy));
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
   if (!was_busy && stacks_.is_current())
-    co_await run_stage("the applications", deployer_.reconcile(runs, data_.held_apps()));
+    co_await run_stage("the applications", deployer_.reconcile(runs, data_.held_apps(), proxies()));
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
@@ -137,9 +142,34 @@ Task<void> Applications::change_applications(bool was_busy) {
 Task<Status<>> Applications::announce_routes() {
   std::optional<std::string> routes;
   // Public services show that HTTPS was on. If its settings are deleted, their requests go on.
-  const auto all = routes_of(observed_.docker().services);
+  Routes all = routes_of(observed_.docker().services);
+  CO_TRY(co_await add_maintenance(all));
   if (!stacks_.settings().https.domain.empty() || !all.empty()) routes = routes_text(all);
-  return announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
+  routes_id_ = routes ? routes_id(*routes) : "";
+  co_return co_await announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
+}
+
+// An application whose request can't be read stays as it was announced.
+Task<Status<>> Applications::add_maintenance(Routes& routes) {
+  const auto is_known = [&](const auto& route) { return desired_.apps().contains(route.second.app); };
+  Routes announced;
+  if (!std::ranges::all_of(routes, is_known)) {
+    const std::string key = kRoutesKey;
+    const Result<std::optional<KeyValue>> stored = co_await etcd_.get(endpoint_, key);
+    if (!stored.ok()) co_return Failure{stored.error()};
+    if (Result<Routes> parsed = parse_routes(*stored ? (*stored)->value : ""); parsed.ok())
+      announced = std::move(*parsed);
+  }
+  for (auto& [name, route] : routes) {
+    const auto desired = desired_.apps().find(route.app);
+    if (desired == desired_.apps().end()) {
+      route.maintenance = announced[name].maintenance;
+    } else if (const auto& maintenance = desired->second.maintenance;
+               maintenance && desired->second.is_in_maintenance()) {
+      route.maintenance = maintenance->page.size() > kMaxMaintenancePageBytes ? "" : maintenance->page;
+    }
+  }
+  co_return Status<>();
 }
 
 void Applications::reconcile_databases(bool was_deploying) {
@@ -157,6 +187,7 @@ void Applications::reconcile_databases(bool was_deploying) {
 
 Task<Status<>> Applications::publish() {
   AppsReport current = report();
+  current.usage = usage_of(observed_.docker(), observed_.reports());
   co_return co_await publisher_.publish(std::move(current));
 }
 
@@ -183,6 +214,14 @@ AppsReport Applications::report() const {
   routes_.add_to(report);
   gossip_.add_to(report);
   data_.add_to(report);
+  history_.add_to(report);
+  report.features = {feature::kVerifiedUrls, feature::kHistory, feature::kRestart, feature::kMaintenance,
+                     feature::kRequestLogs};
+  if (!routes_id_.empty()) {
+    ProxyStates states = proxies();
+    report.lagging_proxies = std::move(states.lagging);
+    report.old_proxies = std::move(states.old);
+  }
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().https.domain;
   report.more_domains = stacks_.settings().https.more_domains;

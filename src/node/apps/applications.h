@@ -1,6 +1,6 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
 // announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps tasks with
-// their volumes, rebalances, scales the workers and publishes the status.
+// their volumes, rebalances, scales the workers, and publishes the history and the status.
 #pragma once
 
 #include <functional>
@@ -9,6 +9,7 @@
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/deploy/deployer.h"
 #include "node/apps/deploy/repository_sync.h"
+#include "node/apps/history/history_keeper.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/node_databases.h"
 #include "node/apps/placement/gossip_watch.h"
@@ -21,6 +22,7 @@
 #include "node/apps/runs/run_keeper.h"
 #include "node/database/database_keeper.h"
 #include "node/etcd/cluster_groups.h"
+#include "node/proxy/routes.h"
 #include "node/runtime/activity.h"
 
 namespace terrace::node {
@@ -64,6 +66,8 @@ class Applications {
   void add_unreadable(AppsReport& report) const;
   Task<Status<>> publish();
   Task<Status<>> announce_routes();
+  Task<Status<>> add_maintenance(Routes& routes);
+  ProxyStates proxies() const { return proxy_states(observed_.docker().nodes, observed_.reports(), routes_id_); }
   void reconcile_databases(bool was_deploying);
 
   const Clock& clock_;
@@ -74,6 +78,7 @@ class Applications {
   StackSettingsCache stacks_;
   DesiredState desired_;
   ObservedState observed_;
+  HistoryKeeper history_;
   bool has_repository_;
   RepositorySync repository_;
   VolumeKeeper volumes_;
@@ -91,6 +96,7 @@ class Applications {
   LogResponder logs_;
   WarnOnce warnings_;
   std::map<std::string, Error> unreadable_;  // by stage, in this pass
+  std::string routes_id_;                    // of the routes that the proxies should have
   bool has_records_ = false;                 // this pass has read them
 };
 

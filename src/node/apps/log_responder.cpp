@@ -13,8 +13,7 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr size_t kMaxServiceBytes = 4U << 20U;  // per service, including Docker's prefix of each line
-constexpr uint64_t kMaxLines = 10000;
+constexpr size_t kMaxServiceBytes = 16U << 20U;  // per service, including Docker's prefix of each line
 constexpr Duration kResponseLifetime = std::chrono::hours(1);
 
 // Returns the names of a service's tasks by id, such as "web.1". Tasks of a global service have none.
@@ -67,7 +66,9 @@ Task<void> LogResponder::respond_to_all() {
     const Result<Stored<LogRequest>> request = co_await kLogRequest.of(id->front()).read(store_);
     if (request.ok() ? !request->value : request.error().code != Error::kDamaged) continue;
     LogResponse response;
-    if (request.ok()) {
+    if (request.ok() && request->value->requests) {
+      response = co_await requests_.collect(*request->value, observed_.docker());
+    } else if (request.ok()) {
       response = co_await logs_of(*request->value);
     } else {
       response.error = request.error().message;
@@ -102,7 +103,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
     const std::string source = request.task.empty() ? "/services/" + id : task_path(tasks, id, request.task);
     if (source.empty()) co_return LogResponse{{}, "Docker no longer has the task " + request.task};
     std::string path = fmt::format("{}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={}", source,
-                                   std::min(request.tail, kMaxLines));
+                                   is_search(request) ? kMaxLogLines : std::min(request.tail, kMaxLogLines));
     if (!request.since.empty()) path += "&since=" + since_text(request.since);
     const Result<std::string, DockerError> read = co_await docker_.read(path, kMaxServiceBytes);
     const std::string short_name = name.substr(request.app.size() + 1);
@@ -110,7 +111,9 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
       response.error = short_name + ": " + read.error().message;
       continue;
     }
-    const LogResponse own = log_lines(*read, short_name, task_names(tasks, short_name, id));
+    LogResponse own = log_lines(*read, short_name, task_names(tasks, short_name, id));
+    if (is_search(request)) select_lines(request, &own.lines);
+    if (read->size() >= kMaxServiceBytes) own.error = "it has too many lines. Limit them with -since";
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
     if (!own.error.empty()) response.error = short_name + ": " + own.error;
   }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/loop.h"
+#include "node/apps/request_logs.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/logs.h"
 #include "records/bucket_store.h"
@@ -13,8 +14,9 @@ namespace terrace::node {
 
 class LogResponder {
  public:
-  LogResponder(Loop& loop, BucketStore& store, DockerEngine& docker, const ObservedState& observed, Log& log)
-      : loop_(loop), store_(store), docker_(docker), observed_(observed), log_(log) {}
+  LogResponder(Loop& loop, BucketStore& store, DockerEngine& docker, const ObservedState& observed,
+               RequestLogs requests, Log& log)
+      : loop_(loop), store_(store), docker_(docker), observed_(observed), requests_(std::move(requests)), log_(log) {}
 
   // Responds to all pending requests in the background, unless it is already doing so. Also deletes its responses
   // that are an hour old.
@@ -29,6 +31,7 @@ class LogResponder {
   BucketStore& store_;
   DockerEngine& docker_;
   const ObservedState& observed_;
+  RequestLogs requests_;
   Log& log_;
   WarnOnce warnings_{log_};
   std::map<std::string, Duration> responses_;  // when each key was written; monotonic

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <utility>
 
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
@@ -14,6 +15,8 @@
 namespace terrace::node {
 
 namespace {
+
+constexpr Duration kActiveUsageInterval = std::chrono::seconds(5);
 
 std::vector<std::string> unreachable_nodes(const nlohmann::json& nodes) {
   std::vector<std::string> sentences;
@@ -106,14 +109,19 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
 }
 
 Task<Status<>> StatusPublisher::publish(AppsReport report) {
+  std::optional<Usage> usage = std::exchange(report.usage, std::nullopt);
   const std::string content = to_text(report);
   const Duration now = clock_.monotonic();
-  if (published_ && content == content_ && now - *published_ < activity_.report_interval()) co_return Status<>();
+  const Duration interval =
+      activity_.is_recent() && usage != usage_ ? kActiveUsageInterval : activity_.report_interval();
+  if (published_ && content == content_ && now - *published_ < interval) co_return Status<>();
+  report.usage = usage;
   report.time = rfc3339(clock_.wall());
   const Status<> written = co_await kAppsReport.write(store_, std::move(report));
   if (!written.ok()) co_return written;
   published_ = now;
   content_ = content;
+  usage_ = std::move(usage);
   co_return written;
 }
 

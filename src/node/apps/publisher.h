@@ -22,6 +22,7 @@ class StatusPublisher {
       : store_(store), clock_(clock), activity_(activity) {}
 
   // Sets the report's time and writes it. An unchanged report is written as a heartbeat, at the activity's interval.
+  // A change of the usage alone waits for that, unless an operator is active.
   Task<Status<>> publish(AppsReport report);
   // Makes the next publish() write.
   void reset() { published_.reset(); }
@@ -31,7 +32,8 @@ class StatusPublisher {
   const Clock& clock_;
   const Activity& activity_;
   std::optional<Duration> published_;  // monotonic
-  std::string content_;                // of the last report, without its time
+  std::string content_;                // of the last report, without its time and its usage
+  std::optional<Usage> usage_;         // of the last report
 };
 
 }  // namespace terrace::node

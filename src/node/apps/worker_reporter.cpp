@@ -12,6 +12,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kVolumeSizeInterval = std::chrono::minutes(1);
+constexpr Duration kLoadInterval = std::chrono::seconds(10);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
 
@@ -36,12 +37,67 @@ Task<Status<>> WorkerReporter::measure_volumes() {
   co_return Status<>();
 }
 
-Task<void> WorkerReporter::run() {
-  parts_.loop.spawn(watch_volumes());
+Task<void> WorkerReporter::watch_load() {
   while (true) {
-    const Status<> read = co_await catch_exceptions(read_exits());
-    warnings_.check("listing the exited tasks", read);
-    report_.unserved = parts_.unserved();
+    measure_node();
+    if (parts_.runs_tasks) {
+      const Status<> measured = co_await catch_exceptions(measure_tasks());
+      warnings_.check("measuring the tasks", measured);
+      if (!measured.ok()) report_.tasks.clear();
+    }
+    Duration pause = kLoadInterval;
+    co_await parts_.loop.sleep(pause);
+  }
+}
+
+void WorkerReporter::measure_node() {
+  const Result<std::string, FileError> meminfo = parts_.files.read("/proc/meminfo");
+  const std::optional<Space> memory = memory_in(meminfo.ok() ? *meminfo : "");
+  if (!memory) return report_.node.reset();
+  NodeLoad load{*memory, {}};
+  disks_.refresh();
+  for (const Disk& disk : disks_.disks()) {
+    if (disk.usage)
+      load.disks[disk.label] = {disk.usage->size_bytes - disk.usage->available_bytes, disk.usage->size_bytes};
+  }
+  if (!report_.node || !is_close(*report_.node, load)) report_.node = std::move(load);
+}
+
+Task<Status<>> WorkerReporter::measure_tasks() {
+  std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
+  const DockerEngine::Response containers = co_await parts_.docker.get(path);
+  if (!containers.ok()) co_return Failure{containers.error().message};
+  std::map<std::string, TaskSample> samples;
+  std::map<std::string, TaskLoad> loads;
+  for (const nlohmann::json& container : *containers) {
+    if (loads.size() == kMaxReportedTasks) break;
+    path = "/containers/" + text_at(container, "Id") + "/stats?stream=false&one-shot=true";
+    const DockerEngine::Response stats = co_await parts_.docker.get(path);
+    const auto sample = stats.ok() ? sample_of(*stats, parts_.loop.clock().monotonic()) : std::nullopt;
+    if (!sample) continue;  // it has just ended
+    const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
+    const TaskLoad load = load_between(samples_.contains(task) ? std::optional(samples_[task]) : std::nullopt, *sample);
+    const auto reported = report_.tasks.find(task);
+    loads[task] = reported != report_.tasks.end() && is_close(reported->second, load) ? reported->second : load;
+    samples[task] = *sample;
+  }
+  samples_ = std::move(samples);
+  report_.tasks = std::move(loads);
+  co_return Status<>();
+}
+
+Task<void> WorkerReporter::run() {
+  if (parts_.runs_tasks) parts_.loop.spawn(watch_volumes());
+  parts_.loop.spawn(watch_load());
+  while (true) {
+    if (parts_.runs_tasks) {
+      const Status<> read = co_await catch_exceptions(read_exits());
+      warnings_.check("listing the exited tasks", read);
+    }
+    if (parts_.proxy != nullptr) {
+      report_.unserved = parts_.proxy->unserved();
+      report_.routes = parts_.proxy->loaded_routes();
+    }
     const Status<> written = co_await catch_exceptions(write());
     warnings_.check("reporting to the swarm leader", written);
     Duration pause = kExitPollInterval;

@@ -1,4 +1,4 @@
-// Keeps this node's WorkerReport current in etcd. Runs on workers and admiral nodes.
+// Keeps this node's WorkerReport current in etcd. Runs on every node of the swarm.
 #pragma once
 
 #include <functional>
@@ -8,8 +8,11 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "node/apps/tasks/load.h"
 #include "node/apps/tasks/worker_report.h"
+#include "node/boot/disks.h"
 #include "node/etcd/etcd_client.h"
+#include "node/proxy/proxy.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
 
@@ -22,9 +25,12 @@ class WorkerReporter {
     DockerEngine& docker;
     EtcdClient& etcd;
     std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
-    std::function<std::set<std::string>()> unserved;      // returns WorkerReport::unserved
+    const Proxy* proxy;                                   // null unless this is a worker
+    FileSystem& files;
+    std::string root;  // of the node's file system
     Log& log;
     std::string instance;
+    bool runs_tasks;  // etcd nodes do not
   };
   explicit WorkerReporter(Parts parts) : parts_(std::move(parts)) {}
 
@@ -35,10 +41,15 @@ class WorkerReporter {
   Task<Status<>> read_exits();
   Task<void> watch_volumes();
   Task<Status<>> measure_volumes();
+  Task<void> watch_load();
+  Task<Status<>> measure_tasks();
+  void measure_node();
   Task<Status<>> write();
 
   Parts parts_;
   WorkerReport report_;
+  NodeDisks disks_{parts_.files, parts_.root};
+  std::map<std::string, TaskSample> samples_;  // the last ones, by task
   std::optional<WorkerReport> written_;
   Duration written_at_{0};  // monotonic
   size_t endpoint_ = 0;     // advances after a failure

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include <fmt/format.h>
+#include <cctype>
 
 #include "base/encoding.h"
 #include "base/text.h"
@@ -18,6 +19,7 @@ global
   maxconn 8000
   tune.bufsize 32768
   hard-stop-after 1h
+  log stdout len 600 format raw local0
 
 defaults
   mode http
@@ -56,6 +58,10 @@ frontend health
 
 frontend public
   bind :{port}
+  # Neither the query nor a header: they can have secrets. node/proxy/request_log.h reads these lines.
+  log global
+  log-format "request %[var(txn.app)] %b %s %si %ST %Ta %ts %HM %{{+Q,+E}}HPO"
+  option dontlognull
   # A process that was replaced no longer resolves names.
   use_backend successor if {{ stopping }}
 {paths}  use_backend host.%[req.hdr(host),field(1,:),lower]
@@ -73,7 +79,21 @@ constexpr const char* kProxyBackend = R"(
 backend host.{0}
   tcp-request inspect-delay 500ms
   tcp-request content accept if {{ nbsrv(host.{0}) gt 0 }} || WAIT_END
+  http-request set-var(txn.app) str({1})
 )";
+
+constexpr const char* kProxyRedirect = R"(
+backend host.{0}
+  http-request set-var(txn.app) str({1})
+  http-request redirect prefix https://{2} code 308
+)";
+
+constexpr const char* kProxyMaintenance =
+    "  http-request return status 503 content-type \"text/html; charset=utf-8\" string {} hdr Retry-After 120 "
+    "hdr Cache-Control no-store\n";
+constexpr const char* kPlainMaintenancePage =
+    "<!doctype html><meta name=viewport content=width=device-width><title>Maintenance</title>"
+    "<h1>Down for maintenance</h1><p>Please try again in a few minutes.</p>\n";
 
 // The name with its network can't be taken by another application's service.
 constexpr const char* kProxyServers =
@@ -91,10 +111,22 @@ std::string backend_name(std::string route_name) {
   return route_name;
 }
 
+// Returns the text as one word of HAProxy's configuration, in which no character has a meaning.
+std::string proxy_word(const std::string& text) {
+  std::string word;
+  for (const unsigned char each : text) {
+    if (each != 0)
+      word += std::isalnum(each) != 0 ? std::string(1, static_cast<char>(each)) : fmt::format("\\x{:02x}", each);
+  }
+  return word.empty() ? "\\x20" : word;
+}
+
 std::string backend_text(const std::string& name, const Route& route) {
-  if (!route.redirect.empty())
-    return fmt::format("\nbackend host.{}\n  http-request redirect prefix https://{} code 308\n", name, route.redirect);
-  std::string text = fmt::format(kProxyBackend, backend_name(name));
+  if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
+  std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
+  if (route.maintenance)
+    text += fmt::format(kProxyMaintenance,
+                        proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));
   if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
   for (const auto& [service, port] : route.ports)
     text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),

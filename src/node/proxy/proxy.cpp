@@ -12,7 +12,6 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr const char* kProxyContainer = "terrace-proxy";
 constexpr const char* kLoadedFile = "haproxy.cfg";
 constexpr const char* kCheckedFile = "next.cfg";
 constexpr Duration kProxyPollInterval = std::chrono::seconds(2);
@@ -133,6 +132,13 @@ Task<Status<>> Proxy::observe() {
   const bool is_ready = health && health->is_ready;
   view_.has_served = view_.has_served || is_ready;
   unserved_ = is_ready ? std::move(unserved) : std::set<std::string>();
+  if (!is_ready) {
+    loaded_routes_.clear();
+  } else if (view_.routes && health->config == ProxyConfig{*view_.routes, true}.id()) {
+    loaded_routes_ = routes_id(accepted_);
+  } else if (loaded_routes_.empty()) {
+    loaded_routes_ = "unknown";
+  }
   const auto state = [](const std::optional<ProxyHealth>& each) { return each ? 1 + int{each->is_ready} : 0; };
   const Duration now = parts_.loop.clock().monotonic();
   if (state(health) != state(view_.health)) changed_ = now;

@@ -17,6 +17,7 @@
 
 namespace terrace::node {
 
+inline constexpr const char* kProxyContainer = "terrace-proxy";
 inline constexpr const char* kDefaultProxyImage = "public.ecr.aws/docker/library/haproxy:3.2-alpine";
 
 class Proxy {
@@ -48,6 +49,8 @@ class Proxy {
   std::string problem() const;
   // Returns the hosts for which it has no server.
   const std::set<std::string>& unserved() const { return unserved_; }
+  // Returns the routes_id() of the routes with which it takes requests. It is empty while it takes none.
+  const std::string& loaded_routes() const { return loaded_routes_; }
 
  private:
   // Returns whether the next pass should follow at once.
@@ -78,6 +81,7 @@ class Proxy {
   std::optional<std::pair<std::string, Attempt>> rejected_;  // a later value
   std::map<std::string, Attempt> failed_networks_;
   std::set<std::string> unserved_;
+  std::string loaded_routes_;
   std::string error_;  // of the last step
   WarnOnce warnings_{parts_.log};
 };

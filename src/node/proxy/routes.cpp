@@ -3,8 +3,10 @@
 #include <re2/re2.h>
 #include <algorithm>
 
+#include "base/encoding.h"
 #include "base/json_fields.h"
 #include "compose/https_label.h"
+#include "records/apps.h"
 
 namespace terrace::node {
 
@@ -42,8 +44,13 @@ std::string routes_text(const Routes& routes) {
     entry = {{"app", route.app}, {"ports", route.ports}};
     if (!route.redirect.empty()) entry["redirect"] = route.redirect;
     if (route.timeout > 0) entry["timeout"] = route.timeout;
+    if (route.maintenance) document["maintenance"][route.app] = *route.maintenance;
   }
   return json_text(document);
+}
+
+std::string routes_id(const std::string& text) {
+  return hex_encode(sha256(text).substr(0, 8));
 }
 
 Result<Routes> parse_routes(const std::string& text) {
@@ -57,6 +64,12 @@ Result<Routes> parse_routes(const std::string& text) {
         if (!compose::is_route_name(name)) throw std::invalid_argument("a host has an invalid name");
         routes[name] = route_in(route);
       }
+    }
+    const nlohmann::json& pages = object_at(document, "maintenance");
+    for (auto& [name, route] : routes) {
+      if (!pages.contains(route.app)) continue;
+      route.maintenance = text_at(pages, route.app.c_str());
+      if (route.maintenance->size() > kMaxMaintenancePageBytes) route.maintenance->clear();
     }
     return routes;
   } catch (const std::exception& error) {

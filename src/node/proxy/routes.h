@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -19,14 +20,17 @@ inline constexpr uint64_t kMaxRouteTimeout = 4000;  // in seconds: the load bala
 
 struct Route {
   std::string app;
-  std::map<std::string, int> ports;  // by service; there are two while a deploy renames one
-  std::string redirect = {};         // the host to which all requests are sent instead
-  uint64_t timeout = 0;              // in seconds; 0 for the default
+  std::map<std::string, int> ports;             // by service; there are two while a deploy renames one
+  std::string redirect = {};                    // the host to which all requests are sent instead
+  uint64_t timeout = 0;                         // in seconds; 0 for the default
+  std::optional<std::string> maintenance = {};  // while it is on: Maintenance::page
   bool operator==(const Route&) const = default;
 };
 using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"
 
 std::string routes_text(const Routes& routes);
+// Returns a short name for such a text.
+std::string routes_id(const std::string& text);
 // Any node can write the key, so this fails unless every name is one that a Compose file can have.
 Result<Routes> parse_routes(const std::string& text);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/age.h"
 #include "base/stream.h"
 #include "node/runtime/background_task.h"
 
@@ -16,7 +17,15 @@ constexpr Duration kRestartShown = std::chrono::minutes(1);  // long enough for 
 
 }  // namespace
 
-Machine machine_of(const Settings& settings) {
+int64_t boot_time(FileSystem& files, const std::string& root) {
+  const std::string path = join_path(root, "run/terrace/booted");
+  if (!files.exists(path) && files.make_directories(directory_of(path), 0755).ok())
+    (void)files.write_atomic(path, "", 0644);
+  const Result<FileInfo, FileError> info = files.info(path);
+  return info.ok() ? whole_seconds(Duration(info->modified_ns)) : 0;
+}
+
+Machine machine_of(const Settings& settings, int64_t booted) {
   Machine machine{settings.instance,
                   settings.address,
                   {{"env", settings.cluster},
@@ -26,6 +35,7 @@ Machine machine_of(const Settings& settings) {
                    {"role", settings.role},
                    {"zone", settings.zone}}};
   if (!settings.containers.empty()) machine.metadata["containers"] = "joining";
+  machine.booted = booted;
   return machine;
 }
 

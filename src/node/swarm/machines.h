@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "aws/client.h"
+#include "base/file_system.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "node/etcd/cluster_groups.h"
@@ -22,7 +23,9 @@ namespace terrace::node {
 inline constexpr const char* kMachinePrefix = "terrace/nodes/";  // in etcd, with the id behind it
 inline constexpr size_t kMaxMachineBytes = 16U << 10U;           // of one entry
 
-Machine machine_of(const Settings& settings);
+Machine machine_of(const Settings& settings, int64_t booted);
+// Returns Machine::booted, from a file in /run that the first call after a boot writes. Returns 0 if that fails.
+int64_t boot_time(FileSystem& files, const std::string& root);
 // Reads the registry. Any node can write any entry, so an entry proves nothing. Skips those that are damaged, too large
 // or under another node's key.
 Task<Result<std::vector<Machine>>> registered_machines(EtcdClient& etcd, std::string endpoint);

@@ -103,6 +103,69 @@ class AppsCase(unittest.TestCase):
         return next(base64.b64decode(each["Data"]).decode() for each in specs if each["Name"] == name)
 
 
+class History(AppsCase):
+    def entries(self):
+        return json.loads(self.apps("history", "-json", "blog"))["entries"]
+
+    def tasks(self):
+        return {each["ID"] for each in self.engine.tasks if each["DesiredState"] == "running"}
+
+    def test_each_change_has_its_sender_and_outcome(self):
+        self.until_published()
+        compose = "services: {web: {image: '%s'}, tick: {image: t, deploy: {labels: {terrace.schedule: '@yearly'}}}}"
+        folder = self.app("blog", compose % "a:1")
+        git = ["git", "-C", self.cluster.directory / folder, "-c", "user.name=a", "-c", "user.email=a@example.com"]
+        for words in ["init", "-q"], ["add", "."], ["commit", "-qm", "first"]:
+            subprocess.run([*git, *words], check=True)
+        commit = subprocess.check_output([*git, "rev-parse", "HEAD"], text=True)[:12]
+        self.apps("deploy", folder)
+        self.cluster.terrace.environment["CI_JOB_URL"] = "https://ci.example.com/\x1b[2J7"
+        self.fails(1, "deploy", self.app("blog", compose % "bad:2"))
+        self.apps("deploy", self.app("blog", compose % "a:3"))
+        before = self.tasks()
+        self.apps("restart", "blog")
+        restarted = self.tasks()
+        self.assertTrue(restarted and not restarted & before)
+        self.apps("scale", "blog", "web=2")
+        self.assertLess(restarted, self.tasks(), "a later change does not restart it again")
+        self.apps("rollback", "blog", "v1")
+        entries = self.entries()
+        self.assertEqual(
+            [(each["entry"], each["action"], each["outcome"]) for each in entries],
+            [
+                (f"v{number}", action, "rolled back" if number == 2 else "succeeded")
+                for number, action in enumerate(("deploy", "deploy", "deploy", "restart", "scale", "rollback"), 1)
+            ],
+        )
+        self.assertEqual([each["commit"] for each in entries[:2]], [commit, f"{commit}-dirty"])
+        self.assertEqual([entries[index]["images"] for index in (0, 1, 5)], [["a:1", "t"], ["bad:2", "t"], ["a:1", "t"]])
+        self.assertIn(f"::{world.ACCOUNT}:", entries[0]["identity"])
+        self.assertIn("ci.example.com", entries[1]["ci_run"])
+        self.assertNotIn("\x1b", self.apps("history", "blog") + self.cluster.terrace("events"))
+
+        self.assertEqual(self.apps("logs", "blog", "web", "-grep=absent"), "")
+        self.assertRegex(self.apps("logs", "blog", "web", "-grep=(?i)HELLO", "-timestamps"), r"^[\dT:.-]+Z web")
+        self.assertEqual(self.apps("logs", "blog", "web", "-until=2020-01-01T00:00:00Z"), "")
+        page = self.cluster.directory / "page.html"
+        for content in b"", b"x" * 20000, "<p>".encode("utf-16"):
+            page.write_bytes(content)
+            self.assertIn("maintenance page is", self.fails(1, "maintenance", "-page=page.html", "blog", "on"))
+        for line in (
+            *("restart blog tick", "restart blog none", "restart none", "rollback blog v99", "history none", "top none"),
+            *("maintenance blog on", "maintenance blog maybe", "logs blog -grep=(", "logs blog -since=soon"),
+        ):
+            self.fails(1, *line.split())
+        self.assertEqual(self.entries(), entries, "a refused command changes nothing")
+
+        self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/apps/history.json", Body=b"{")
+        self.assertIn("history.json", self.fails(1, "history", "blog"))
+        self.cluster.terrace("events", expect=1)
+        self.apps("scale", "blog", "web=1")
+        self.account.s3.delete_object(Bucket=self.account.bucket, Key="etcd/apps/history.json")
+        self.apps("remove", "-auto-approve", "blog")
+        self.assertEqual([self.entries()[-1][key] for key in ("action", "outcome")], ["remove", "succeeded"])
+
+
 class Failures(AppsCase):
     def test_a_secret_that_fails_is_taken_back(self):
         self.until_published()

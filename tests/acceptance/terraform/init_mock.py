@@ -25,6 +25,7 @@ def archive() -> bytes:
 class Mock(http.server.BaseHTTPRequestHandler):
     requests: ClassVar[list[str]] = []
     stored: ClassVar[dict[str, bytes]] = {}
+    denied_prefixes: ClassVar[list[str]] = []
 
     def modules(self, path: str) -> Response:
         here = f"https://127.0.0.1:{self.connection.getsockname()[1]}"
@@ -48,6 +49,8 @@ class Mock(http.server.BaseHTTPRequestHandler):
         """The path of the state server has the status of each change: /state/STATUS/NAME."""
         if path.rstrip("/") == "/bucket" and self.command == "GET":
             prefix = urllib.parse.parse_qs(urllib.parse.urlsplit(self.path).query).get("prefix", [""])[0]
+            if prefix in self.denied_prefixes:
+                return 403, {}, b"<Error><Code>AccessDenied</Code></Error>"
             keys = sorted(each.removeprefix("/bucket/") for each in self.stored)
             listed = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys if key.startswith(prefix))
             return 200, {}, f"<ListBucketResult>{listed}</ListBucketResult>".encode()

@@ -102,6 +102,10 @@ class InitTable(unittest.TestCase):
         row = Row(s3('key = "./a"'), commands=("init", "workspace select live", "plan -detailed-exitcode"))
         self.assertEqual(self.bench.play(row, untidy), {"succeeded": [True] * 3, "stored": list(untidy)})
         self.assertIn("env:/live/a", self.bench.said)
+        Mock.denied_prefixes.append("env:/")
+        self.addCleanup(Mock.denied_prefixes.clear)
+        row = Row(s3('key = "./a"'), variables={"TF_WORKSPACE": "live"}, commands=("init", "plan -detailed-exitcode"))
+        self.assertEqual(self.bench.play(row, untidy)["succeeded"], [False, True], self.bench.said)  # init lists
 
     def test_a_store_without_delete_objects_keeps_no_lock_or_journal(self) -> None:
         row = Row(s3('key = "a", use_lockfile = true'), commands=("init", "apply -auto-approve"))

@@ -203,7 +203,7 @@ class AppsController : public testing::Test {
   Task<void> settle() { co_await loop_.sleep(seconds(1)); }
   void deploy_pass() {
     refresh_after(minutes(1));
-    EXPECT_TRUE(loop_.run(deployer_.reconcile(nullptr, {})).ok());
+    EXPECT_TRUE(loop_.run(deployer_.reconcile(nullptr, {}, {})).ok());
     loop_.run(settle());
     EXPECT_FALSE(deployer_.is_busy());
   }
@@ -411,7 +411,7 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   request("shop", "v1");
   refresh_after(seconds(0));
   fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"theirs", 7};
-  EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr, {})).ok());
+  EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr, {}, {})).ok());
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
   EXPECT_EQ(fake_.etcd.begin()->second.text, "theirs");
@@ -462,7 +462,8 @@ TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
 }
 
 TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRarely) {
-  Rebalancer rebalancer(docker_, observed_, clock_, log_);
+  HistoryKeeper history(store_, desired_, observed_, clock_);
+  Rebalancer rebalancer(docker_, observed_, history, clock_, log_);
   const auto updates_after = [&](Duration later) {
     refresh_after(later);
     rebalancer.observe();
@@ -496,7 +497,8 @@ TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRare
 }
 
 TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {
-  RouteWatch routes(docker_, observed_, clock_, log_);
+  HistoryKeeper history(store_, desired_, observed_, clock_);
+  RouteWatch routes(docker_, observed_, history, clock_, log_);
   const auto updates_after = [&](Duration later) {
     EXPECT_TRUE(loop_.run(observed_.read_reports(etcd_, "etcd:2379")).ok());
     refresh_after(later);
@@ -515,9 +517,10 @@ TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {
   fake_.etcd["terrace/workers/i-gone"] =
       fake_.etcd["terrace/workers/i-b"] = {to_text(WorkerReport{{}, {"shop.example.com"}})};
   EXPECT_EQ(updates_after(seconds(1)) + updates_after(minutes(5)), 0U) << "no task runs";
-  EXPECT_FALSE(fake_.etcd.contains("terrace/workers/i-gone"));
+  EXPECT_TRUE(fake_.etcd.contains("terrace/workers/i-gone")) << "it may be about to join";
   let_tasks_run();
   EXPECT_EQ(updates_after(seconds(1)) + updates_after(seconds(19)), 0U);
+  EXPECT_FALSE(fake_.etcd.contains("terrace/workers/i-gone"));
   EXPECT_THAT(warnings_of(routes), IsEmpty());
   EXPECT_EQ(updates_after(seconds(1)), 0U);
   EXPECT_THAT(warnings_of(routes), ElementsAre(testing::Pair("no_servers", HasSubstr("i-b"))));
@@ -570,7 +573,8 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
 }
 
 TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
-  LogResponder responder(loop_, store_, docker_, observed_, log_);
+  SeededRandom random(1);
+  LogResponder responder(loop_, store_, docker_, observed_, {loop_, fake_, random, etcd_, "etcd:2379"}, log_);
   const std::string requests = kLogRequest.prefix();
   const std::string responses = kLogResponse.prefix();
   run_on_one_of_two_nodes();

@@ -6,6 +6,7 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "base/duration.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
@@ -70,6 +71,9 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
   context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, app.state, app.version,
                             visible(app.who), age_text(app.since, whole_seconds(context.clock.wall()))));
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
+  if (app.maintenance)
+    context.print(fmt::format("It is in maintenance, from {}, since {}\n", visible(app.maintenance->origin.who),
+                              age_text(app.maintenance->time, whole_seconds(context.clock.wall()))));
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
   std::vector<std::string> errors;
   for (const ServiceView& each : app.services) {
@@ -105,9 +109,9 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
 }
 
 int status(Context& context, const Arguments& arguments) {
-  Flags flags(
-      "apps status [options] NAME",
-      "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its versions.");
+  Flags flags("apps status [options] NAME",
+              "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its "
+              "versions. After a failure, it also shows the last lines of the task.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print it as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -121,17 +125,23 @@ int status(Context& context, const Arguments& arguments) {
       if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;
     }
     command.json ? context.print_json(document) : print_status(context, app, versions);
-    return apps.require_recent(report);
+    TRY(apps.require_recent(report));
+    if (!command.json) cluster::report_last_failure(apps, app);
+    return {};
   });
 }
 
 constexpr Command kAppsSubcommands[] = {
     {"list", "List the applications (the default)", list_apps},
     {"status", "Show one: services, failed tasks, versions", status},
+    {"top", "Show the CPU and memory of tasks and nodes", apps_top_command},
+    {"history", "Show who changed an application, and when", apps_history_command},
     {"check", "Show what a folder would deploy, without a cluster", apps_check_command},
     {"deploy", "Deploy the application in a folder", apps_deploy_command},
     {"rollback", "Roll back to an earlier version", apps_rollback_command},
     {"scale", "Set the number of tasks of services", apps_scale_command},
+    {"restart", "Replace the tasks of an application", apps_restart_command},
+    {"maintenance", "Answer public requests with a maintenance page", apps_maintenance_command},
     {"remove", "Remove an application", apps_remove_command},
     {"logs", "Show the logs of an application", apps_logs_command},
     {"run", "Run a one-off task of a service", apps_run_command},
@@ -187,6 +197,18 @@ Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) c
   }
   if (json) context_.print(to_text(**ended));
   return context_.exit_code(cluster::report_outcome(apps, request, **ended, !json));
+}
+
+Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value) {
+  const Result<Duration, std::string> age = parse_duration(value);
+  if (value.empty() || (age.ok() && *age == Duration{0})) return std::string();
+  const Duration now = context.clock.wall();
+  if (age.ok() && *age > Duration{0}) return rfc3339(now - std::min(*age, now));
+  const std::optional<Duration> time =
+      value.find(':') == std::string::npos ? std::nullopt : aws::parse_timestamp(value);
+  if (time) return rfc3339_nano(*time);
+  return cluster::refuse(fmt::format("Invalid value \"{}\" for -{}", value, flag),
+                         "Give an age, such as 10m, or a time, such as 2026-12-30T03:00:00Z.");
 }
 
 bool has_no_subcommand(const Arguments& arguments) {

@@ -49,10 +49,17 @@ class AppsCommand {
 // Returns whether the arguments are those of a group's default command.
 bool has_no_subcommand(const Arguments& arguments);
 
+// Reads the value of -since or -until: an age such as "10m", or a time. Returns RFC 3339, or nothing for no value.
+Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value);
+
 int apps_check_command(Context& context, const Arguments& arguments);
 int apps_deploy_command(Context& context, const Arguments& arguments);
 int apps_rollback_command(Context& context, const Arguments& arguments);
 int apps_scale_command(Context& context, const Arguments& arguments);
+int apps_restart_command(Context& context, const Arguments& arguments);
+int apps_maintenance_command(Context& context, const Arguments& arguments);
+int apps_top_command(Context& context, const Arguments& arguments);
+int apps_history_command(Context& context, const Arguments& arguments);
 int apps_remove_command(Context& context, const Arguments& arguments);
 int apps_logs_command(Context& context, const Arguments& arguments);
 int apps_run_command(Context& context, const Arguments& arguments);

@@ -1,4 +1,4 @@
-// terrace apps check, deploy, rollback, scale and remove.
+// terrace apps check, deploy, rollback, scale, restart, maintenance and remove.
 #include <fmt/format.h>
 #include <charconv>
 #include "base/json_fields.h"
@@ -6,6 +6,8 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/line_diff.h"
 #include "cli/views/yaml_text.h"
+#include "cluster/apps/maintenance.h"
+#include "modules/git.h"
 #include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
@@ -27,13 +29,33 @@ struct FolderFlags {
         "Can be repeated.");
   }
 
-  cluster::AppFolder open(const cluster::Host& host, const Arguments& rest) const {
+  static std::string path_in(const Arguments& rest) {
     // terrace may have changed to the cluster directory since it started. Flags resolves the path.
     std::string folder;
     (void)Flags("", "").text("folder", &folder, "PATH", "").parse({"-folder=" + (rest.empty() ? "." : rest[0])});
-    return {host, clean_path(folder), name, assignments};
+    return clean_path(folder);
+  }
+  cluster::AppFolder open(const cluster::Host& host, const Arguments& rest) const {
+    return {host, path_in(rest), name, assignments};
   }
 };
+
+// Returns the git commit of a folder or a file, or else that of the CI job. May be empty.
+std::string commit_of(Context& context, const std::string& path) {
+  constexpr size_t kCommitLength = 12;
+  terrace::Command git{
+      {"git", "describe", "--always", "--dirty", "--exclude=*", fmt::format("--abbrev={}", kCommitLength)},
+      context.files.exists(path + "/.") ? path : directory_of(path),
+      {}};
+  git.timeout = std::chrono::seconds(5);
+  SystemProcesses processes(context.network);
+  const Result<std::string, std::string> described = context.loop.run(modules::output_of(processes, std::move(git)));
+  if (described.ok()) return one_line(trim(*described));
+  for (const char* name : {"GITHUB_SHA", "CI_COMMIT_SHA", "GIT_COMMIT"}) {
+    if (!context.environment.get(name).empty()) return one_line(context.environment.get(name).substr(0, kCommitLength));
+  }
+  return {};
+}
 
 // Returns the platform's variables. What is unknown without AWS, or outside a cluster directory, is a placeholder.
 Result<Variables> variables_without_aws(cluster::Directory& directory, const std::string& cluster_name) {
@@ -173,14 +195,15 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     Apps apps = TRY(Apps::open(directory, command.cluster_name, !is_dry_run));
     cluster::DeployPlan plan = TRY(cluster::plan_deploy(apps, folder));
     if (is_dry_run) return context.exit_code(print_differences(context, plan, command.json));
+    plan.commit = commit_of(context, FolderFlags::path_in(command.rest));
     return command.await(apps, TRY(cluster::deploy(apps, std::move(plan))));
   });
 }
 
 int apps_rollback_command(Context& context, const Arguments& arguments) {
-  Flags flags("apps rollback [options] NAME [VERSION]",
-              "Deploys the last earlier version that has run, or the given one. To list the versions, run \"terrace "
-              "apps status NAME\".");
+  Flags flags("apps rollback [options] NAME [VERSION|ENTRY]",
+              "Deploys the last earlier version that has run, the given one, or that of an entry such as v12. To list "
+              "them, run \"terrace apps history NAME\".");
   AppsCommand command(context, flags);
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
@@ -201,6 +224,52 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
   if (!context.check(changes)) return 1;
   return command.run(true, [&](Apps& apps) -> Result<int> {
     return command.await(apps, TRY(cluster::scale(apps, command.rest[0], *changes)));
+  });
+}
+
+int apps_restart_command(Context& context, const Arguments& arguments) {
+  Flags flags("apps restart [options] NAME [SERVICE]",
+              "Replaces the tasks of an application as a deploy does, with the same version and without migrations. A "
+              "service with a local volume must stop before it starts, so it is restarted only if it is named.");
+  AppsCommand command(context, flags);
+  command.add_wait_flags();
+  if (auto code = command.parse(arguments)) return *code;
+  const auto service = command.rest.size() == 2 ? std::optional(command.rest[1]) : std::nullopt;
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    return command.await(apps, TRY(cluster::restart(apps, command.rest[0], service)));
+  });
+}
+
+int apps_maintenance_command(Context& context, const Arguments& arguments) {
+  std::string path;
+  Flags flags("apps maintenance [options] NAME on|off",
+              "Makes the proxies answer the public requests of an application with 503 and a maintenance page, or ends "
+              "that. Its tasks, schedules and deploys go on.");
+  AppsCommand command(context, flags);
+  flags.text("page", &path, "FILE", "The application's own page: HTML in UTF-8, of up to 16 KiB.");
+  command.add_wait_flags(std::chrono::minutes(2));
+  if (auto code = command.parse(arguments)) return *code;
+  const std::string& app = command.rest[0];
+  const bool is_on = command.rest[1] == "on";
+  if (!is_on && command.rest[1] != "off")
+    return context.fail(fmt::format("Invalid argument \"{}\"", command.rest[1]), "Write on or off after the name.");
+  if (!is_on && !path.empty()) return context.fail("-page has no effect with off", "Omit it.");
+  const Result<std::string> page = path.empty() ? std::string() : cluster::read_maintenance_page(context.files, path);
+  if (!context.check(page)) return 1;
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    const std::string id = TRY(cluster::set_maintenance(apps, app, is_on, *page));
+    const Signals signals(context);
+    const Status<> done =
+        command.detach ? Status<>() : cluster::await_maintenance(apps, app, is_on, id, command.timeout);
+    if (!done.ok()) return command.end_wait(done.error());
+    apps.reporter.event({{"name", app}, {"maintenance", is_on}, {"request", id}},
+                        command.detach
+                            ? fmt::format("Requested. To see the state, run \"terrace apps status {}\".", app)
+                        : is_on ? fmt::format("{0} is in maintenance: its requests get 503. To end that, run \"terrace "
+                                              "apps maintenance {0} off\".",
+                                              app)
+                                : app + " gets its requests again.");
+    return 0;
   });
 }
 

@@ -1,5 +1,6 @@
 // terrace apps logs, run and exec.
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <filesystem>
 #include "base/encoding.h"
 #include "base/json_fields.h"
@@ -13,13 +14,21 @@
 namespace terrace::cli {
 
 int apps_logs_command(Context& context, const Arguments& arguments) {
+  constexpr size_t kMaxPatternBytes = 1000;
   cluster::LogOptions options;
+  std::string since, until;
   Flags flags("apps logs [options] NAME [SERVICE|RUN]",
               "Shows the logs of an application, or of one service or run. If the application is listed in "
               "cluster.tfvars, its logs come from CloudWatch, even while its nodes are down.");
   AppsCommand command(context, flags);
   flags.integer("tail", &options.tail, "N", "The number of lines for each task. Defaults to 100.");
-  flags.duration("since", &options.since, "DURATION", "Only show lines newer than this, such as 10m.");
+  flags.boolean("requests", &options.requests,
+                "Show the public requests instead, with status, duration, task, and the proxy's reason for an error. "
+                "-tail then counts all of them together.");
+  flags.text("since", &since, "TIME", "Only show lines newer than this: an age such as 10m, or 2026-12-30T03:00:00Z.");
+  flags.text("until", &until, "TIME", "Only show lines older than this.");
+  flags.text("grep", &options.pattern, "PATTERN", "Only show lines that match this regular expression (RE2).");
+  flags.boolean("timestamps", &options.shows_times, "Show the time of each line, in UTC.");
   flags.boolean("follow", &options.follows, "Keep showing new lines until Ctrl-C.");
   flags.boolean("from-nodes", &options.from_nodes,
                 "Read the logs from the nodes, even if they are also in CloudWatch.");
@@ -28,6 +37,15 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
   if (options.tail < 1 || options.tail > cluster::kMaxLogLines)
     return context.fail(fmt::format("Invalid number of lines {}", options.tail),
                         fmt::format("-tail takes 1 to {}.", cluster::kMaxLogLines));
+  if (const RE2 pattern(options.pattern, RE2::Quiet); !pattern.ok() || options.pattern.size() > kMaxPatternBytes)
+    return context.fail("Invalid value for -grep",
+                        pattern.ok() ? fmt::format("A pattern can have up to {} bytes.", kMaxPatternBytes)
+                                     : pattern.error() + ". To match a special character, put \\ before it.");
+  if (options.follows && !until.empty()) return context.fail("-follow has no end", "Omit either -follow or -until.");
+  const Result<std::string> first = parse_moment(context, "since", since), last = parse_moment(context, "until", until);
+  if (!context.check(first) || !context.check(last)) return 1;
+  options.since = *first;
+  options.until = *last;
   return command.run(false, [&](Apps& apps) {
     const Signals signals(context);
     const Status<> shown =

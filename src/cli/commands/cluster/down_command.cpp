@@ -190,9 +190,7 @@ class Down {
 // Runs `destroy` and returns its exit code. Each of `names` that is a state without a folder appears to it as a stack
 // without resources. No configuration is written, so a cancelled run leaves nothing that a later `up` would act on.
 int with_folderless_stacks(Context& context, const Arguments& names, const std::function<int(Context&)>& destroy) {
-  const auto has_folder = [&](const std::string& name) {
-    return name == "all" || name == cluster::kExistingStacks || has_configuration(context, "stacks/" + name);
-  };
+  const auto has_folder = [&](const std::string& name) { return selects_stacks(context, name); };
   if (std::ranges::all_of(names, has_folder)) return destroy(context);
   ClusterAccess access(context);
   if (!context.check(access.read())) return 1;

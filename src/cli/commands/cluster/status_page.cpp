@@ -7,9 +7,12 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cli/commands/cluster/application_cards.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
+#include "cluster/apps/backups.h"
+#include "cluster/health/problem_groups.h"
 #include "node/etcd/snapshots.h"
 
 namespace terrace::cli {
@@ -23,8 +26,11 @@ std::string table(const Rows& rows) {
   std::string text = "<table>\n";
   for (std::size_t i = 0; i < rows.size(); ++i) {
     text += i == 0 ? "<thead><tr>" : i == 1 ? "<tbody><tr>" : "<tr>";
-    for (const std::string& cell : rows[i])
-      text += i == 0 ? "<th scope=\"col\">" + html_text(cell) + "</th>" : "<td>" + html_text(cell) + "</td>";
+    for (std::size_t column = 0; column < rows[i].size(); ++column) {
+      const std::string cell = html_text(rows[i][column]);
+      text += i == 0 ? "<th scope=\"col\">" + cell + "</th>"
+                     : fmt::format("<td data-label=\"{}\">{}</td>", html_text(rows[0][column]), cell);
+    }
     text += i == 0 ? "</tr></thead>\n" : "</tr>\n";
   }
   return text + (rows.size() > 1 ? "</tbody></table>\n" : "</table>\n");
@@ -51,13 +57,19 @@ const char* kind_of(const StackStatus& stack) {
   }
 }
 
-std::string verdict_part(const cluster::Verdict& verdict) {
+std::string verdict_part(const cluster::Verdict& all) {
+  cluster::Verdict verdict{{}, all.observed};
   std::string problems;
-  for (const cluster::Problem& each : verdict.problems) {
+  for (const auto& [each, effects] : cluster::group_problems(all.problems)) {
+    verdict.problems.push_back(each);
+    std::string more;
+    for (const cluster::Problem& effect : effects)
+      more += fmt::format("<details><summary>{}.</summary><p>{}</p><code>{}</code></details>",
+                          html_text(effect.summary), html_text(effect.cause), html_text(effect.command));
     problems += fmt::format(
         "<li class=\"{0}\"><span "
-        "class=\"kind\">{0}</span><div><strong>{1}.</strong><p>{2}</p><code>{3}</code></div></li>\n",
-        to_string(each.level), html_text(each.summary), html_text(each.cause), html_text(each.command));
+        "class=\"kind\">{0}</span><div><strong>{1}.</strong><p>{2}</p><code>{3}</code>{4}</div></li>\n",
+        to_string(each.level), html_text(each.summary), html_text(each.cause), html_text(each.command), more);
   }
   return fmt::format("<section id=\"verdict\" class=\"card {}\">\n<h2 class=\"kind\">{}</h2>\n{}{}</section>\n",
                      to_string(verdict.state()), html_text(verdict_headline(verdict)),
@@ -112,7 +124,13 @@ std::string stacks_part(const ClusterStatus& status) {
 
 std::string groups_part(const ClusterStatus& status, int64_t now) {
   Rows groups = {{"Group", "In service", "Image", "Launch template", "Out of date"}};
-  Rows nodes = {{"Node", "Group", "Private address", "Public address", "Zone", "Type", "State", "Age"}};
+  Rows nodes = {{"Node", "Group", "Private address", "Public address", "Zone", "Type", "State", "Age", "Memory"}};
+  std::map<std::string, std::string> memory;  // by instance
+  if (status.facts.swarm && status.facts.swarm->usage) {
+    for (const NodeUsage& each : status.facts.swarm->usage->nodes) {
+      if (each.load) memory[each.instance] = cluster::space_text(each.load->memory);
+    }
+  }
   const std::map<std::string, cluster::NodeStage> stages = cluster::node_stages(status.facts);
   for (const cluster::Group& group : status.facts.groups) {
     const std::size_t old = status.outdated_nodes(group);
@@ -121,7 +139,7 @@ std::string groups_part(const ClusterStatus& status, int64_t now) {
                       old == 0 ? "-" : fmt::format("{} of {}", old, group.nodes.size())});
     for (const cluster::Node& node : group.nodes)
       nodes.push_back({node.id, group.role, node.private_address, node.public_address, node.zone, node.instance_type,
-                       to_string(stages.at(node.id)), age_text(node.launched_s, now)});
+                       to_string(stages.at(node.id)), age_text(node.launched_s, now), memory[node.id]});
   }
   std::string text;
   if (groups.size() > 1) text += section("Node groups", table(groups));
@@ -165,26 +183,19 @@ std::string etcd_part(const ClusterReport& etcd, int64_t now) {
   return section("etcd", text + table(rows));
 }
 
-std::string applications_part(const AppsReport& report, int64_t now) {
-  Rows rows = {{"Application", "Version", "State", "Tasks", "Since", "Problem"}};
-  for (const AppReport& each : report.applications)
-    rows.push_back({each.name, each.version, each.state, fmt::format("{} of {}", each.running(), each.desired()),
-                    age_text(each.since, now), each.why});
-  const std::string text = "<p>Reported " + html_text(ago(report.time, now)) + ".</p>\n";
-  return section("Applications", text + (rows.size() > 1 ? table(rows) : "<p>None yet.</p>\n"));
+std::string applications_part(const AppsReport& report, const cluster::Verdict& verdict, int64_t now) {
+  const std::string cards = application_cards(report, verdict.problems, now);
+  return fmt::format(
+      "<section id=\"applications\">\n<h2>Applications <span class=\"quiet\">reported {}</span></h2>\n{}</section>\n",
+      html_text(ago(report.time, now)),
+      cards.empty() ? "<p>None yet.</p>\n" : "<div class=\"cards\">\n" + cards + "</div>\n");
 }
 
 std::string https_part(const cluster::HealthFacts& facts) {
   if (!facts.https_targets) return {};
-  Rows hosts = {{"Address", "Application"}};
-  if (facts.swarm) {
-    for (const AppReport& app : facts.swarm->applications) {
-      for (const std::string& host : app.hosts()) hosts.push_back({"https://" + host + "/", app.name});
-    }
-  }
   Rows targets = {{"Worker", "State in the load balancer", "Reason"}};
   for (const auto& [instance, health] : *facts.https_targets) targets.push_back({instance, health.state, health.why});
-  return section("HTTPS", (hosts.size() > 1 ? table(hosts) : "<p>No application is public.</p>\n") + table(targets));
+  return section("HTTPS", table(targets));
 }
 
 std::string alarms_part(const cluster::HealthFacts& facts) {
@@ -235,9 +246,9 @@ std::string status_page(const Context& context, const ClusterStatus& status, Pag
   std::string body = verdict_part(status.verdict);
   if (status.session_lock)
     body += "<p><strong>Locked</strong> by " + html_text(cluster::describe(*status.session_lock)) + "</p>\n";
+  if (facts.swarm) body += applications_part(*facts.swarm, status.verdict, now);
   if (facts.etcd) body += etcd_part(*facts.etcd, now);
   if (!facts.etcd && facts.group("etcd") != nullptr) body += section("etcd", "<p>There is no report of etcd.</p>\n");
-  if (facts.swarm) body += applications_part(*facts.swarm, now);
   body += https_part(facts) + groups_part(status, now) + alarms_part(facts) + stacks_part(status) +
           activities_part(facts) + costs_part(status) + certificates_part(status);
   const std::string subtitle =

@@ -88,8 +88,17 @@ bool StackGuard::in_cluster(const Step& step, Diagnostics& diagnostics) {
 
 Status<> StackGuard::lock(const std::string& stack, Duration timeout) {
   TRY(access_->connect());
+  locked_stack_ = stack;
   return lock_.emplace(access_->cluster(), access_->reporter)
       .acquire(fmt::format("{} in stacks/{}", command_, stack), timeout);
+}
+
+void StackGuard::record(const plan::Plan& plan, bool has_succeeded) {
+  if (!lock_ || !plan::has_changes(plan)) return;
+  const plan::Counts counts = plan::count_changes(plan);
+  lock_->record("apply", locked_stack_,
+                fmt::format("{} to add, {} to change, {} to destroy.", counts.create, counts.update, counts.destroy),
+                has_succeeded);
 }
 
 bool StackGuard::may_edit_state(bool locks, Duration lock_timeout) {

@@ -35,6 +35,8 @@ class StackGuard {
   // Asks before that data is deleted, and takes the cluster's lock.
   bool approve(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics);
 
+  // Adds the apply to the cluster's timeline.
+  void record(const plan::Plan& plan, bool has_succeeded);
   void release() { lock_.reset(); }
 
  private:
@@ -45,6 +47,7 @@ class StackGuard {
 
   Context& context_;
   std::string command_;
+  std::string locked_stack_;
   std::optional<ClusterAccess> access_;
   std::optional<cluster::ClusterLock> lock_;
   cluster::Losses losses_;

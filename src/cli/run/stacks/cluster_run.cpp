@@ -7,6 +7,7 @@
 
 #include "base/age.h"
 #include "base/own_process.h"
+#include "base/text.h"
 #include "cli/run/variable_questions.h"
 #include "cli/views/apply_text.h"
 #include "cluster/nodes/volume_moves.h"
@@ -155,8 +156,24 @@ int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& loc
   }
   context_.loop.run(apply_all(signals.interrupt, lock ? &*lock : nullptr));
   progress_.reset();
+  if (lock && has_changes()) record_in(*lock);
   if (lock) lock->release();  // its warning comes before the last lines
   return summarize();
+}
+
+void ClusterRun::record_in(cluster::ClusterLock& lock) {
+  std::vector<std::string> changed;
+  int added = 0, updated = 0, destroyed = 0;
+  bool has_failed = false;
+  for (const auto& [name, run] : runs_) {
+    if (run->not_applied || run->added + run->updated + run->destroyed > 0) changed.push_back(name);
+    added += run->added;
+    updated += run->updated;
+    destroyed += run->destroyed;
+    has_failed = has_failed || run->not_applied;
+  }
+  lock.record(flags_.destroy ? "destroy" : "apply", joined(changed),
+              fmt::format("{} added, {} changed, {} destroyed.", added, updated, destroyed), !has_failed);
 }
 
 Task<apply::ApplyResult> ClusterRun::apply_steps(std::string name, apply::Options options) {

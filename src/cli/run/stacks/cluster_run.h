@@ -117,6 +117,7 @@ class ClusterRun final : public cluster::StacksRun {
   void show_how_to_continue() const;
   // What the stacks cost a month; empty for a run that destroys or only refreshes.
   std::string costs_text() const;
+  void record_in(cluster::ClusterLock& lock);
   int summarize();
 
   Context& context_;

@@ -204,7 +204,7 @@ class Confinement {
         .allow("", "hostname", forbidden_hostname)
         .allow("", "image", [this](const Json& image) { return forbidden_image(listing_.app, image); })
         .allow("", "isolation", only("the isolation", "default"))
-        .allow("", "labels", only_labels("credentials"))
+        .allow("", "labels", only_labels("credentials restart"))
         .allow("configs", "source target uid gid mode")
         .allow("secrets", "source target uid gid mode")
         .allow("deploy", "endpoint_mode mode replicas")

@@ -45,6 +45,7 @@ class DataKeeper final : public DataRuns {
   void expect_requests() { lists_requests_ = true; }
 
   bool is_loaded() const { return book_.is_loaded(); }
+  const DataBook& book() const { return book_.value(); }
   // Returns whether a home's data can be brought back, or may: see next_ledger().
   bool can_return(const VolumeHome& home) const;
   void add_to(AppsReport& report) const;

@@ -64,6 +64,7 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
     std::ranges::move(backup_problems(view, app, state), std::back_inserter(data.problems));
     const std::vector<const AppBackup*> own = own_backups(view, app, state);
     if (!own.empty() && std::ranges::none_of(own, &AppBackup::is_sealed)) data.unsealed.insert(app);
+    for (const AppBackup* backup : own) data.last_backups[app] = std::max(data.last_backups[app], backup->time);
   }
   for (const DataJob& job : book.jobs) {
     if (job.is_active() || !job.is_automatic) data.jobs.push_back(job_report(job));

@@ -167,6 +167,7 @@ Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
     desired.request = id;
     desired.version = target.version;
     desired.scales = is_new && kind == DataStep::kRedeploy ? job.request.scales : target.scales;
+    desired.restarts = target.restarts;
     desired.is_removed = kind == DataStep::kRemove;
     desired.looks_up = false;
     desired.who = "restore";

@@ -112,7 +112,7 @@ Task<void> Deployer::record_good_version(std::string app, std::string version) {
   if (marked.ok()) marked_[app] = version;
 }
 
-Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> held) {
+Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies) {
   if (is_busy_) co_return Status<>();
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
@@ -127,6 +127,7 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
     view.error = errors_[app];
     view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);
+    view.awaits_proxies = proxies.may_miss(view.services);
     view.now = now();
     view.listing = listing_of(app);
     if (const AppRecord* record = observed_.record(app)) {

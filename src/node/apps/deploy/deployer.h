@@ -11,6 +11,7 @@
 #include "node/apps/deploy/step.h"
 #include "node/apps/state/desired_state.h"
 #include "node/apps/state/observed_state.h"
+#include "node/apps/tasks/proxies.h"
 #include "records/apps_report.h"
 
 namespace terrace::node {
@@ -33,7 +34,7 @@ class Deployer {
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
   // `runs` is null while the runs are unknown. The `held` applications are left as they are.
-  Task<Status<>> reconcile(const RunBook* runs, std::set<std::string> held);
+  Task<Status<>> reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies);
   bool is_busy() const { return is_busy_; }
   // Adds why applications are left as they are.
   void add_to(AppsReport& report) const;

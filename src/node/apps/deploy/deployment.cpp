@@ -65,6 +65,13 @@ std::vector<std::string> service_names(const Composition& composition) {
   return names;
 }
 
+void mark_restarts(Composition& composition, const Restarts& restarts) {
+  Json& services = composition.document["services"];
+  for (const auto& [name, mark] : restarts) {
+    if (services.contains(name)) set_pair(services[name]["labels"], kRestartLabel, mark);
+  }
+}
+
 // Returns whether a task of a removed service still has one of the volumes open.
 bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
   std::set<std::string> ids;  // of the services, and of the nodes that report their tasks
@@ -431,6 +438,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
   if (!fits.ok() && name != record.good.version) co_return Failure{permanent(fits.error())};
   avoid_unfit_nodes(loaded->composition, *version.architectures, nodes);
+  mark_restarts(loaded->composition, record.target.restarts);
   std::set<std::string> keys;
   for (const auto& [key, secret] : composition.secrets) {
     if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);

@@ -14,6 +14,8 @@ namespace {
 constexpr int64_t kRolloutTimeoutSeconds = 600;
 // Docker calls such a service running at once, but a database may need this long before it accepts connections.
 constexpr Duration kStartWithoutHealthCheck = std::chrono::minutes(1);
+// Docker can take 20 seconds to refuse a proxy a new network. After this, the report warns of the proxy instead.
+constexpr Duration kProxiesTimeout = std::chrono::minutes(1);
 
 AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) {
   record.target = std::move(target);
@@ -113,6 +115,14 @@ AppStep succeeded(AppRecord record, int64_t now) {
   return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
 }
 
+bool waits_for_proxies(const AppView& view) {
+  Duration ready = std::chrono::seconds(view.record->since);
+  for (const ServiceView& each : view.services) ready = std::max(ready, each.started);
+  const int64_t elapsed = view.now - view.record->since;
+  return view.awaits_proxies && std::chrono::seconds(view.now) < ready + kProxiesTimeout &&
+         elapsed < kRolloutTimeoutSeconds;
+}
+
 AppStep watch(const AppView& view) {
   const AppRecord& record = *view.record;
   const int64_t elapsed = view.now - record.since;
@@ -142,7 +152,7 @@ AppStep watch(const AppView& view) {
     next.stage = AppStage::kMigrations;
     return {AppMove::kWriteRecord, std::move(next)};
   }
-  return is_watched ? AppStep{} : succeeded(record, view.now);
+  return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
 }
 
 // Returns the first migration of the rollout that has not succeeded: its name, and its run if it has one.
@@ -174,8 +184,8 @@ AppStep watch_migrations(const AppView& view) {
 bool rolls_out_requested_secret(const AppView& view) {
   const AppRecord& record = *view.record;
   return record.phase == AppPhase::kDeploying && record.stage == AppStage::kWhole && !record.deploy.empty() &&
-         record.target == AppTarget{view.desired->version, view.desired->scales} && !view.desired->migrates &&
-         record.secrets == view.secrets && !replaced_secrets(record).empty();
+         record.target == view.desired->target() && !view.desired->migrates && record.secrets == view.secrets &&
+         !replaced_secrets(record).empty();
 }
 
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
@@ -281,7 +291,7 @@ AppStep next_step(const AppView& view) {
     record.failed_task.clear();
     record.retries = 0;
     record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
-    return deploy(std::move(record), {desired.version, desired.scales}, AppPhase::kDeploying, view.now);
+    return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;
   const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };

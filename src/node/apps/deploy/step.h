@@ -23,8 +23,9 @@ struct AppView {
   std::string error;              // why the last attempt to deploy must be repeated; may be empty
   const RunBook* runs = nullptr;  // null until it is loaded
   std::string name;
-  int64_t now = 0;           // seconds since 1970
-  std::string listing = {};  // as in AppRecord, but the current one
+  int64_t now = 0;              // seconds since 1970
+  std::string listing = {};     // as in AppRecord, but the current one
+  bool awaits_proxies = false;  // ProxyStates::may_miss() its services
 };
 
 enum class AppMove : uint8_t {

@@ -74,6 +74,7 @@ Task<Status<>> Rebalancer::reconcile() {
     const Status<> begun = co_await update_service(docker_, service, begin_move(service));
     const Duration delay = std::clamp(2 * retry.delay, kFirstMoveRetry, kLastMoveRetry);
     if (begun.ok()) retries_[attempt] = {delay, clock_.monotonic() + delay};
+    if (begun.ok()) history_.note_move(app, "a task of " + name_in_stack(service) + ", to a node that has none");
     co_return begun;
   }
   co_return Status<>();

@@ -7,6 +7,7 @@
 #include <string>
 #include <tuple>
 
+#include "node/apps/history/history_keeper.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/report.h"
 #include "node/runtime/first_seen.h"
@@ -15,8 +16,8 @@ namespace terrace::node {
 
 class Rebalancer {
  public:
-  Rebalancer(DockerEngine& docker, const ObservedState& observed, const Clock& clock, Log& log)
-      : docker_(docker), observed_(observed), clock_(clock), log_(log) {}
+  Rebalancer(DockerEngine& docker, const ObservedState& observed, HistoryKeeper& history, const Clock& clock, Log& log)
+      : docker_(docker), observed_(observed), history_(history), clock_(clock), log_(log) {}
 
   // Records since when each node has been schedulable, and each service on one node. Call it after each refresh of the
   // observed state.
@@ -34,6 +35,7 @@ class Rebalancer {
 
   DockerEngine& docker_;
   const ObservedState& observed_;
+  HistoryKeeper& history_;
   const Clock& clock_;
   Log& log_;
   FirstSeen schedulable_;             // by node id

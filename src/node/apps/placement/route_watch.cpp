@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/public_services.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
 
 namespace terrace::node {
@@ -50,6 +51,8 @@ Task<Status<>> RouteWatch::reconcile() {
     if (gap == gaps_.end() || clock_.monotonic() < gap->second.repair_at || !restarts_unnoticed(*service)) continue;
     gap->second.repair_at = clock_.monotonic() + kGapRepairInterval;
     log_.write(LogLevel::kInfo, gap->first + " gets new tasks, because a proxy does not find the running ones");
+    history_.note_move(text_at(spec_labels(*service), kStackLabel),
+                       name_in_stack(*service) + " gets new tasks, because a proxy does not find the running ones");
     force_update(spec);
     co_return co_await update_service(docker_, *service, std::move(spec));
   }

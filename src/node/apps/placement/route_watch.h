@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "node/apps/history/history_keeper.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/report.h"
 
@@ -13,8 +14,8 @@ namespace terrace::node {
 
 class RouteWatch {
  public:
-  RouteWatch(DockerEngine& docker, const ObservedState& observed, const Clock& clock, Log& log)
-      : docker_(docker), observed_(observed), clock_(clock), log_(log) {}
+  RouteWatch(DockerEngine& docker, const ObservedState& observed, HistoryKeeper& history, const Clock& clock, Log& log)
+      : docker_(docker), observed_(observed), history_(history), clock_(clock), log_(log) {}
 
   // Call it after each refresh of the observed state.
   void observe();
@@ -31,6 +32,7 @@ class RouteWatch {
 
   DockerEngine& docker_;
   const ObservedState& observed_;
+  HistoryKeeper& history_;
   const Clock& clock_;
   Log& log_;
   std::map<std::string, Gap> gaps_;  // by the service's name in Docker

@@ -7,6 +7,12 @@
 
 namespace terrace::node {
 
+namespace {
+
+constexpr Duration kStrangersReportAge = std::chrono::minutes(2);  // a new node reports before it has joined
+
+}  // namespace
+
 std::string stack_path(const std::string& kind, const std::string& app) {
   return docker_path(kind, {{"label", {std::string(kStackLabel) + "=" + app}}});
 }
@@ -42,17 +48,21 @@ Task<Status<>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoin
   std::set<std::string> members;
   for (const auto& [node, instance] : instances_by_node(docker_.nodes)) members.insert(instance);
   reports_.clear();
-  std::string stale;  // one for each pass
+  std::set<std::string> strangers;
   for (const KeyValue& entry : *stored) {
     const std::string instance = entry.key.substr(prefix.size());
     if (members.contains(instance)) {
       reports_[instance] = parse_worker_report(entry.value);
     } else if (!members.empty()) {
-      stale = entry.key;
+      strangers.insert(entry.key);
     }
   }
-  if (stale.empty()) co_return Status<>();
-  co_return co_await etcd.erase(endpoint, stale);
+  strangers_.observe(strangers, clock_.monotonic());
+  for (const std::string& key : strangers) {
+    if (strangers_.has_lasted(key, kStrangersReportAge, clock_.monotonic()))
+      co_return co_await etcd.erase(endpoint, key);  // one for each pass
+  }
+  co_return Status<>();
 }
 
 std::vector<ServiceView> ObservedState::services(const std::string& app) const {

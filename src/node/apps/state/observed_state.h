@@ -9,6 +9,7 @@
 #include "node/apps/state/record_store.h"
 #include "node/apps/tasks/tasks.h"
 #include "node/apps/tasks/worker_report.h"
+#include "node/runtime/first_seen.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
@@ -52,6 +53,7 @@ class ObservedState {
   const Clock& clock_;
   DockerView docker_;
   WorkerReports reports_;
+  FirstSeen strangers_;  // the keys of the reports whose nodes are not in the swarm
   std::map<std::string, std::vector<ServiceView>> services_;
 };
 

@@ -19,6 +19,7 @@
 #include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/slots.h"
 #include "node/apps/tasks/volume_lock.h"
+#include "node/repair/volume_watch.h"
 
 namespace terrace::node {
 
@@ -297,6 +298,7 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   const Result<Duration> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
   view.timeout = timeout.ok() ? *timeout : kRunTimeout;
   view.is_global = is_global(service);
+  view.has_volumes = !data_mounts(object_at(spec, "TaskTemplate")).empty();
   view.desired = chosen_replicas(service) + number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
   for (const Slot& slot : tasks.slots()) {
     const Json* each = slot.task;

@@ -13,11 +13,16 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
+constexpr size_t kMaxReportedDisks = 8;
 
 }  // namespace
 
 std::string to_text(const WorkerReport& report) {
-  return json_text(Json{{"exits", report.exits}, {"unserved", report.unserved}, {"volumes", report.volumes}});
+  Json document{{"exits", report.exits}, {"unserved", report.unserved}, {"volumes", report.volumes}};
+  if (report.routes) document["routes"] = *report.routes;
+  for (const auto& [task, load] : report.tasks) document["tasks"][task] = json_of(load);
+  if (report.node) document["node"] = json_of(*report.node);
+  return json_text(document);
 }
 
 WorkerReport parse_worker_report(const std::string& text) {
@@ -32,6 +37,18 @@ WorkerReport parse_worker_report(const std::string& text) {
   }
   for (const auto& [name, bytes] : object_at(document, "volumes").items()) {
     if (bytes.is_number_unsigned() && report.volumes.size() < kMaxReportedVolumes) report.volumes[name] = bytes;
+  }
+  if (document.contains("routes")) report.routes = text_at(document, "routes");
+  for (const auto& [task, load] : object_at(document, "tasks").items()) {
+    if (report.tasks.size() == kMaxReportedTasks) break;
+    report.tasks[task].memory = number_at(load, "memory");
+    if (load.contains("millicores")) report.tasks[task].millicores = number_at(load, "millicores");
+  }
+  if (!document.contains("node")) return report;
+  const auto space = [](const Json& each) { return Space{number_at(each, "used"), number_at(each, "size")}; };
+  report.node = NodeLoad{space(object_at(object_at(document, "node"), "memory")), {}};
+  for (const auto& [label, disk] : object_at(object_at(document, "node"), "disks").items()) {
+    if (report.node->disks.size() < kMaxReportedDisks) report.node->disks[one_line(label)] = space(disk);
   }
   return report;
 }

@@ -1,4 +1,4 @@
-// What only the node that runs a task can see. Each worker and admiral node writes it to etcd for the swarm leader.
+// What only a node can see of itself and its tasks. Each node of the swarm writes it to etcd for the swarm leader.
 #pragma once
 
 #include <map>
@@ -7,16 +7,23 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include <optional>
+#include "records/usage.h"
+
 namespace terrace::node {
 
 inline constexpr const char* kWorkerReports = "terrace/workers/";  // followed by the instance
 inline constexpr size_t kMaxReportedVolumes = 100;
 inline constexpr size_t kMaxReportedExits = 50;
+inline constexpr size_t kMaxReportedTasks = 200;
 
 struct WorkerReport {
   std::map<std::string, std::string> exits;      // exit_cause() of its last exited tasks, by their ids
   std::set<std::string> unserved;                // the hosts for which its proxy has no server
   std::map<std::string, uint64_t> volumes = {};  // their sizes in bytes, rounded, by name
+  std::optional<std::string> routes = {};        // Proxy::loaded_routes(); nullopt with older agents
+  std::map<std::string, TaskLoad> tasks = {};    // of the running ones, by their ids
+  std::optional<NodeLoad> node = {};
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance

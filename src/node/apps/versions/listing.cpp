@@ -25,12 +25,6 @@ std::string shared_folder(const std::string& app, const std::string& volume) {
   return fmt::format("/apps/{}/{}", app, volume);
 }
 
-// Sets an entry of labels or variables, which are a mapping, or a list of NAME=VALUE.
-void set_pair(Json& pairs, const std::string& name, const std::string& value) {
-  if (pairs.is_array()) pairs.push_back(name + "=" + value);
-  if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
-}
-
 // Gives a service a file of the leader's.
 void add_file(Composition& composition, Json& service, const std::string& key, const std::string& path,
               const std::string& text) {
@@ -79,6 +73,11 @@ void share_volume(const std::string& app, const std::string& name, const SharedS
 }
 
 }  // namespace
+
+void set_pair(Json& pairs, const std::string& name, const std::string& value) {
+  if (pairs.is_array()) pairs.push_back(name + "=" + value);
+  if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
+}
 
 std::vector<std::string> shared_folders(const std::string& app, const Composition& composition) {
   std::vector<std::string> folders;

@@ -87,6 +87,7 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
   for (const std::string& name : gone) {
     DesiredApp next = desired.at(name);
     next.is_removed = true;
+    next.maintenance.reset();
     next.repository.clear();  // an operator may now deploy an application of this name
     next.request = "repository without " + name;
     changes.push_back({name, std::move(next), {}});

@@ -1,0 +1,105 @@
+// terrace apps top.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "cli/commands/apps/apps_commands.h"
+#include "cli/views/table.h"
+#include "cluster/apps/backups.h"
+#include "cluster/health/health_nodes.h"
+#include "cluster/wait.h"
+#include "cluster/wake_nodes.h"
+
+namespace terrace::cli {
+
+namespace {
+
+constexpr Duration kWatchInterval = std::chrono::seconds(5);
+constexpr int kWatchRoundsAwake = 12;
+constexpr const char* kClearScreen = "\x1b[H\x1b[2J";
+
+std::string tasks_table(const Usage& usage, int64_t now, bool color) {
+  std::vector<std::vector<std::string>> rows = {
+      {"APP", "TASK", "NODE", "STATE", "CPU", "MEMORY", "LIMIT", "RESTARTS", "AGE"}};
+  for (const TaskUsage& each : usage.tasks) {
+    const std::optional<uint64_t> millicores = each.load ? each.load->millicores : std::nullopt;
+    rows.push_back({each.app, each.task, each.instance.empty() ? "-" : each.instance, each.state,
+                    millicores ? fmt::format("{}%", (*millicores + 5) / 10) : "-",
+                    each.load ? cluster::size_text(each.load->memory) : "-",
+                    each.memory_limit == 0 ? "none" : cluster::size_text(each.memory_limit),
+                    std::to_string(each.restarts), age_text(each.since, now)});
+  }
+  return usage.tasks.empty() ? "No tasks.\n" : table_text(std::move(rows), color);
+}
+
+std::string nodes_table(const Usage& usage, bool color) {
+  std::vector<std::vector<std::string>> rows = {{"NODE", "ROLE", "STATE", "MEMORY", "DISKS"}};
+  std::vector<std::string> unmeasured;
+  for (const NodeUsage& each : usage.nodes) {
+    rows.push_back({each.instance, each.role, each.is_up ? "up" : "down", "-", "-"});
+    if (each.is_up && !each.load) unmeasured.push_back(each.instance);
+    if (!each.load) continue;
+    std::vector<std::string> disks;
+    for (const auto& [label, space] : each.load->disks) disks.push_back(label + " " + cluster::space_text(space));
+    rows.back()[3] = cluster::space_text(each.load->memory);
+    rows.back()[4] = joined(disks);
+  }
+  std::string text = table_text(std::move(rows), color);
+  if (!unmeasured.empty())
+    text += visible(fmt::format("\nNo figures from {}: the agent is too old, or has just started.\n",
+                                cluster::some_of(unmeasured)));
+  return text;
+}
+
+Status<> print_top(Context& context, Apps& apps, const AppsCommand& command, bool watches) {
+  const AppsReport report = TRY(apps.report());
+  if (report.time.empty()) TRY(apps.require_recent(report));
+  if (!command.rest.empty()) TRY(apps.report_of(report, command.rest[0]));
+  if (!report.usage) return cluster::agent_too_old("\"terrace apps top\"");
+  Usage usage = *report.usage;
+  if (!command.rest.empty())
+    std::erase_if(usage.tasks, [&](const TaskUsage& each) { return each.app != command.rest[0]; });
+  if (command.json) {
+    nlohmann::json document = json_of(usage);
+    document["time"] = report.time;
+    context.print(json_text(document, watches ? -1 : 2) + "\n");
+  } else {
+    const int64_t now = whole_seconds(apps.cluster.aws_time());
+    const bool color = context.terminal.color();
+    context.print(fmt::format("{}{}\n{}\nReported {} ago.\n", watches && context.terminal.is_live() ? kClearScreen : "",
+                              tasks_table(usage, now, color), nodes_table(usage, color),
+                              age_text(whole_seconds(aws::parse_timestamp(report.time).value_or(Duration{0})), now)));
+  }
+  return apps.require_recent(report);
+}
+
+}  // namespace
+
+int apps_top_command(Context& context, const Arguments& arguments) {
+  bool watches = false;
+  Flags flags(
+      "apps top [options] [NAME]",
+      "Shows each task with its node, CPU, memory and limit, restarts and age, and each node with its memory and "
+      "disks. A CPU of 100% is one core.");
+  AppsCommand command(context, flags);
+  flags.boolean("watch", &watches, "Refresh it every five seconds, until Ctrl-C.");
+  flags.boolean("json", &command.json, "Print it as JSON. With -watch, each refresh is one line.");
+  if (auto code = command.parse(arguments)) return *code;
+  return command.run(false, [&](Apps& apps) -> Status<> {
+    if (!watches) return print_top(context, apps, command, false);
+    const Signals signals(context);
+    for (int round = 0; !signals.interrupt.requested; ++round) {
+      if (round % kWatchRoundsAwake == 0) cluster::wake_etcd_nodes(apps.cluster);  // for more frequent reports
+      const Status<> printed = print_top(context, apps, command, true);
+      if (!printed.ok() && round == 0) return printed;
+      if (!signals.interrupt.requested) (void)context.check(printed);
+      cluster::pause(apps.cluster.loop, apps.reporter, kWatchInterval);
+    }
+    return {};
+  });
+}
+
+}  // namespace terrace::cli

@@ -1,0 +1,71 @@
+#include "cluster/apps/maintenance.h"
+
+#include <fmt/format.h>
+
+#include "base/age.h"
+#include "base/encoding.h"
+#include "cluster/health/health_nodes.h"
+#include "cluster/wait.h"
+
+namespace terrace::cluster {
+
+Result<std::string> read_maintenance_page(FileSystem& files, const std::string& path) {
+  const char* unreadable = "Cannot read the maintenance page";
+  const Failure<Error> too_large = refuse("The maintenance page is too large",
+                                          fmt::format("{} has more than {} KiB. Serve its pictures from another host.",
+                                                      path, kMaxMaintenancePageBytes >> 10U));
+  if (TRY(on_disk(unreadable, files.info(path))).size > kMaxMaintenancePageBytes) return too_large;
+  std::string page = TRY(on_disk(unreadable, files.read(path)));
+  if (page.size() > kMaxMaintenancePageBytes) return too_large;
+  if (page.empty())
+    return refuse("The maintenance page is empty", path + " has no text. For a plain page, omit -page.");
+  if (to_utf8(page) != page || page.find('\0') != std::string::npos)
+    return refuse("The maintenance page is not UTF-8 text", "Save " + path + " as HTML in UTF-8.");
+  return page;
+}
+
+Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_on, const std::string& page) {
+  const AppsReport all = TRY(apps.report());
+  const AppReport report = TRY(apps.report_of(all, app));
+  if (is_on && !all.features.contains(feature::kMaintenance)) return agent_too_old("a maintenance page");
+  if (is_on && report.hosts().empty())
+    return refuse(app + " has no public address",
+                  "Only a service with the label terrace.https gets a maintenance page.");
+  if (is_on && !all.old_proxies.empty())
+    return refuse("Some workers can't show a maintenance page",
+                  fmt::format("The agent of {} is too old, or has not reported yet. Run \"terrace roll worker\".",
+                              some_of({all.old_proxies.begin(), all.old_proxies.end()})));
+  const Change change = apps.new_change("maintenance", is_on ? "on" : "off");
+  TRY(apps.edit_desired(app, [&](DesiredApp& desired) -> Status<> {
+    if (desired.request.empty() || desired.is_removed)
+      return refuse(app + " has no request that could keep the maintenance", "Deploy it again.");
+    desired.maintenance = Maintenance{is_on, page, change};
+    return {};
+  }));
+  return change.id;
+}
+
+Status<> await_maintenance(Apps& apps, const std::string& app, bool is_on, const std::string& id, Duration timeout) {
+  const std::string continues = "The change continues in the cluster. To see why it waits, run \"terrace status\".";
+  WaitOptions wait{.timeout = timeout, .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
+  return wait_until(apps.cluster.loop, apps.reporter, wait, [&]() -> Result<Poll> {
+    const AppsReport all = TRY(apps.report());
+    const AppReport* report = find_app(all, app);
+    if (report == nullptr) return unknown_app(app);
+    const bool is_seen =
+        apps.is_recent(all) && (is_on ? report->maintenance && report->maintenance->id == id : !report->maintenance);
+    if (is_seen && all.lagging_proxies.empty()) return Poll::kDone;
+    const std::optional<Maintenance> latest = TRY(apps.read_desired(app)).maintenance;
+    if (!latest || latest->change.id != id)
+      return fail_with(Error::kConflict, "Somebody else has changed the maintenance of " + app,
+                       fmt::format("To see who, run \"terrace apps history {}\".", app));
+    const std::string awaited =
+        is_seen ? "the proxy of " + some_of({all.lagging_proxies.begin(), all.lagging_proxies.end()})
+                : "the swarm leader";
+    wait.timed_out = {Error::kTimeout, "The change has not reached " + awaited, continues};
+    apps.reporter.progress("Waiting for " + awaited);
+    return Poll::kWaiting;
+  });
+}
+
+}  // namespace terrace::cluster

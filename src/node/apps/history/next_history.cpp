@@ -1,0 +1,157 @@
+#include "node/apps/history/next_history.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "aws/timestamp.h"
+#include "base/age.h"
+#include "records/node_condition.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr size_t kMaxImagesOfEntry = 10;
+
+// A deploy role writes its requests itself, so no text is trusted to be short.
+HistoryEntry& add_entry(AppHistory& history, const std::string& app, Change change) {
+  Origin& origin = change.origin;
+  for (std::string* text :
+       {&change.id, &change.action, &change.detail, &origin.who, &origin.identity, &origin.commit, &origin.ci_run})
+    *text = one_line(*text);
+  return history.entries.emplace_back(HistoryEntry{app, ++history.marks[app].number, std::move(change)});
+}
+
+Change change_of(const DesiredApp& desired, int64_t now) {
+  if (desired.change && desired.change->id == desired.request) return *desired.change;
+  const char* action = desired.is_removed ? "remove" : desired.migrates ? "deploy" : "change";
+  const std::optional<Duration> time = aws::parse_timestamp(desired.time);
+  return {desired.request, action, "", time ? whole_seconds(*time) : now, {desired.who}};
+}
+
+// An application has at most one.
+HistoryEntry* open_rollout(AppHistory& history, const std::string& app) {
+  const auto found = std::ranges::find_if(history.entries, [&](const HistoryEntry& each) {
+    return each.outcome == outcome::kRunning && each.app == app && !each.version.empty();
+  });
+  return found == history.entries.end() ? nullptr : &*found;
+}
+
+void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryView& view) {
+  const DesiredApp& desired = view.desired.at(entry.app);
+  const auto services = view.services.find(entry.app);
+  if (entry.change.id == one_line(desired.request)) {
+    if (entry.change.origin.who != kAutomatic)
+      entry.version = one_line(desired.version);  // the look-up of tags gives it another name
+    if (desired.is_removed && record == nullptr && services == view.services.end()) entry.outcome = outcome::kSucceeded;
+  }
+  if (services != view.services.end()) {
+    for (const ServiceView& each : services->second) {
+      if (each.version == entry.version && entry.images.size() < kMaxImagesOfEntry)
+        entry.images.insert(one_line(each.image));
+    }
+  }
+  if (record == nullptr || one_line(record->request) != entry.change.id || !has_ended(record->phase)) return;
+  entry.outcome = record->phase == AppPhase::kRunning      ? outcome::kSucceeded
+                  : record->phase == AppPhase::kRolledBack ? outcome::kRolledBack
+                                                           : outcome::kFailed;
+  if (record->phase != AppPhase::kRunning) entry.why = one_line(record->why);
+}
+
+// Returns the secrets that have had another version before.
+std::vector<std::string> changed_secrets(const SecretVersions& before, const SecretVersions& now) {
+  std::vector<std::string> keys;
+  for (const auto& [key, version] : now) {
+    if (before.contains(key) && before.at(key) != version) keys.push_back(key);
+  }
+  return keys;
+}
+
+void follow_app(AppHistory& history, const std::string& app, const DesiredApp& desired, const HistoryView& view) {
+  const AppRecord* record = view.records.contains(app) ? &view.records.at(app) : nullptr;
+  HistoryMark& mark = history.marks[app];
+  HistoryEntry* open = open_rollout(history, app);
+  if (mark.request != desired.request) {
+    if (open != nullptr) follow_rollout(*open, record, view);
+    if (open != nullptr && open->outcome == outcome::kRunning) open->outcome = outcome::kSuperseded;
+    mark.request = desired.request;
+    // A restore has the entry of its job.
+    open = desired.job == desired.request ? nullptr : &add_entry(history, app, change_of(desired, view.now));
+  } else if (open == nullptr && record != nullptr && record->request == desired.request) {
+    // A rotation, or a value that was changed in SSM, is deployed without a request.
+    if (const auto keys = changed_secrets(mark.secrets, record->secrets); !keys.empty()) {
+      open = &add_entry(history, app,
+                        {desired.request, "secret", fmt::format("{}", fmt::join(keys, ", ")), view.now, {kAutomatic}});
+      open->version = record->target.version;
+    }
+  }
+  if (open != nullptr) follow_rollout(*open, record, view);
+  mark.secrets = record == nullptr ? SecretVersions() : record->secrets;
+  if (desired.maintenance && mark.maintenance != desired.maintenance->change.id) {
+    mark.maintenance = desired.maintenance->change.id;
+    add_entry(history, app, desired.maintenance->change).outcome = outcome::kSucceeded;
+  }
+}
+
+std::optional<Change> change_of(const DataJob& job) {
+  const DataRequest& request = job.request;
+  Change change{job.id, "", "", request.time, job.is_automatic ? Origin{kAutomatic} : request.origin};
+  if (request.kind == DataJobKind::kRestore && request.source) {
+    change.action = "restore";
+    change.detail = "the backup " + request.source->id;
+  } else if (request.kind == DataJobKind::kMove) {
+    change.action = "move";
+    change.detail = "its volumes, from " + request.instance;
+  } else if (request.kind == DataJobKind::kDelete) {
+    change.action = "delete";
+    change.detail = "the volume " + request.volume;
+  }
+  return change.action.empty() ? std::nullopt : std::optional(change);
+}
+
+void follow_jobs(AppHistory& history, const DataBook& book) {
+  std::map<std::string, const DataJob*> jobs;
+  for (const DataJob& job : book.jobs) {
+    const std::optional<Change> change = change_of(job);
+    if (!change) continue;
+    jobs[job.id] = &job;
+    if (history.jobs.insert(job.id).second) add_entry(history, job.request.app, *change);
+  }
+  for (HistoryEntry& entry : history.entries) {
+    if (entry.outcome != outcome::kRunning || !history.jobs.contains(entry.change.id)) continue;
+    const auto job = jobs.find(entry.change.id);
+    if (job == jobs.end()) {
+      entry.outcome = outcome::kUnknown;
+    } else if (!job->second->is_active()) {
+      entry.outcome = job->second->state == DataJobState::kSucceeded ? outcome::kSucceeded : outcome::kFailed;
+      entry.why = one_line(job->second->error);
+    }
+  }
+  std::erase_if(history.jobs, [&](const std::string& id) { return !jobs.contains(id); });
+}
+
+void drop_old_entries(std::vector<HistoryEntry>& entries) {
+  std::vector<HistoryEntry> kept;
+  std::map<std::string, size_t> counts;
+  for (HistoryEntry& each : std::views::reverse(entries)) {
+    if (kept.size() < kMaxHistoryEntries && ++counts[each.app] <= kMaxEntriesOfApp) kept.push_back(std::move(each));
+  }
+  std::ranges::reverse(kept);
+  entries = std::move(kept);
+}
+
+}  // namespace
+
+AppHistory next_history(AppHistory history, const HistoryView& view) {
+  if (view.data != nullptr) follow_jobs(history, *view.data);
+  for (const auto& [app, desired] : view.desired) follow_app(history, app, desired, view);
+  for (const TaskMove& move : view.moves)
+    add_entry(history, move.app, {"", "move", move.detail, move.time, {kAutomatic}}).outcome = outcome::kStarted;
+  drop_old_entries(history.entries);
+  return history;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,146 @@
+#include "node/apps/request_logs.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "aws/timestamp.h"
+#include "base/json_fields.h"
+#include "node/apps/tasks/logs.h"
+#include "node/apps/tasks/service_labels.h"
+#include "node/proxy/proxy.h"
+#include "node/proxy/request_log.h"
+#include "node/swarm/swarm_documents.h"
+#include "records/node_condition.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr const char* kLogTickets = "terrace/log-requests/";  // in etcd, followed by a random name
+constexpr int kTicketSeconds = 120;
+constexpr size_t kProxyLinesSearched = 20000;
+constexpr size_t kMaxProxyLogBytes = 16U << 20U;  // HAProxy cuts a line at 600 bytes
+constexpr size_t kMaxWorkerResponseBytes = 8U << 20U;
+constexpr size_t kWorkersAskedAtOnce = 32;
+constexpr size_t kMaxNamedWorkers = 5;
+constexpr Duration kWorkerConnectTimeout = std::chrono::seconds(2);
+constexpr Duration kWorkerResponseTimeout = std::chrono::seconds(20);
+
+}  // namespace
+
+Task<Page> serve_request_logs(DockerEngine& docker, EtcdClient& etcd, std::vector<std::string> endpoints,
+                              std::string instance, PageRequest asked) {
+  const std::string key = kLogTickets + asked.query["ticket"];
+  const Result<std::optional<KeyValue>> stored = co_await etcd.get_from_any(endpoints, key);
+  if (!stored.ok()) co_return Page{503, "text/plain", "it cannot reach etcd"};
+  const Result<LogRequest> request = from_text<LogRequest>(*stored ? (*stored)->value : "");
+  if (!request.ok()) co_return Page{403, "text/plain", "it does not know the ticket"};
+  const std::string path =
+      fmt::format("/containers/{}/logs?stdout=1&timestamps=1&details=1&tail={}", kProxyContainer, kProxyLinesSearched);
+  const Result<std::string, DockerError> output = co_await docker.read(path, kMaxProxyLogBytes);
+  if (!output.ok()) co_return Page{503, "text/plain", output.error().message};
+  LogResponse response;
+  for (const LogLine& logged : log_lines(*output, "", {}).lines) {
+    if (auto line = request_line(logged, request->app, request->service, instance))
+      response.lines.push_back(std::move(*line));
+  }
+  select_lines(*request, &response.lines);
+  sort_and_truncate(&response.lines);
+  co_return Page{200, "application/json", to_text(std::move(response))};
+}
+
+struct RequestLogs::Collection {
+  LogRequest request;
+  std::string ticket;
+  std::vector<std::pair<std::string, std::string>> workers = {};  // yet to be asked: instance and address
+  std::vector<LogLine> lines = {};
+  std::vector<std::string> failures = {};
+};
+
+Task<void> RequestLogs::ask_next(Collection* collection) {
+  while (!collection->workers.empty()) {
+    const std::pair<std::string, std::string> worker = std::move(collection->workers.back());
+    collection->workers.pop_back();
+    HttpRequest request;
+    request.url =
+        fmt::format("http://{}:{}{}?ticket={}", worker.second, kExporterPort, kRequestLogsPath, collection->ticket);
+    request.connect_timeout = kWorkerConnectTimeout;
+    request.timeout = kWorkerResponseTimeout;
+    request.use_proxy = false;
+    request.max_body_bytes = kMaxWorkerResponseBytes;
+    const HttpResult answer = co_await network_.send(std::move(request));
+    const Result<LogResponse> own = from_text<LogResponse>(answer.ok() && answer->status == 200 ? answer->body : "");
+    if (own.ok()) {
+      std::ranges::copy_if(own->lines, std::back_inserter(collection->lines),
+                           [](const LogLine& each) { return each.request.has_value(); });
+      select_lines(collection->request, &collection->lines);
+    } else if (!answer.ok()) {
+      collection->failures.push_back(worker.first + " does not respond");
+    } else if (answer->status == 404) {
+      collection->failures.push_back(worker.first + " has an older agent, which logs no requests");
+    } else {
+      collection->failures.push_back(worker.first + ": " + one_line(answer->body));
+    }
+  }
+}
+
+Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
+  Collection collection{std::move(request), random_.uuid()};
+  const Result<uint64_t> lease = co_await etcd_.grant(endpoint_, kTicketSeconds);
+  if (!lease.ok()) co_return LogResponse{{}, lease.error().message};
+  const std::string key = kLogTickets + collection.ticket;
+  const std::string text = to_text(collection.request);
+  const Status<> stored = co_await etcd_.put(endpoint_, key, text, *lease);
+  if (!stored.ok()) co_return LogResponse{{}, stored.error().message};
+  for (const nlohmann::json& node : docker.nodes) {
+    if (text_at(spec_labels(node), "role") != "worker") continue;
+    const nlohmann::json& status = object_at(node, "Status");
+    if (text_at(status, "State") == "ready") {
+      collection.workers.emplace_back(instance_of_node(node), text_at(status, "Addr"));
+    } else {
+      collection.failures.push_back(instance_of_node(node) + " is down");
+    }
+  }
+  TaskGroup group(loop_);
+  for (size_t i = 0; i < kWorkersAskedAtOnce; ++i) group.add(ask_next(&collection));
+  co_await group.join();
+  (void)co_await etcd_.revoke(endpoint_, *lease);  // or else it expires
+  name_tasks(docker, collection.request.app, &collection.lines);
+  sort_and_truncate(&collection.lines);
+  std::vector<std::string>& failures = collection.failures;
+  if (const size_t all = failures.size(); all > kMaxNamedWorkers) {
+    failures.resize(kMaxNamedWorkers);
+    failures.push_back(fmt::format("{} more workers have not answered", all - kMaxNamedWorkers));
+  }
+  co_return LogResponse{std::move(collection.lines), fmt::format("{}", fmt::join(failures, "; "))};
+}
+
+void name_tasks(const DockerView& docker, const std::string& app, std::vector<LogLine>* lines) {
+  std::map<std::string, std::string> services;  // names by id
+  for (const nlohmann::json& service : docker.services) {
+    if (text_at(spec_labels(service), kStackLabel) == app) services[text_at(service, "ID")] = name_in_stack(service);
+  }
+  std::map<std::string, std::map<Duration, std::string>> holders;  // by "SERVICE@ADDRESS", then by their creation
+  for (const nlohmann::json& task : docker.tasks) {
+    const auto service = services.find(text_at(task, "ServiceID"));
+    if (service == services.end() || number_at(task, "Slot") == 0) continue;
+    for (const nlohmann::json& attachment : list_at(task, "NetworksAttachments")) {
+      if (text_at(object_at(object_at(attachment, "Network"), "Spec"), "Name") != proxy_network(app)) continue;
+      for (const nlohmann::json& each : list_at(attachment, "Addresses")) {
+        const std::string address = each.is_string() ? each.get<std::string>() : "";
+        holders[service->second + "@" + address.substr(0, address.find('/'))][aws::timestamp_at(task, "CreatedAt")] =
+            fmt::format("{}.{}", service->second, number_at(task, "Slot"));
+      }
+    }
+  }
+  for (LogLine& line : *lines) {
+    const std::map<Duration, std::string>& tasks = holders[line.task];
+    const auto later = tasks.upper_bound(aws::parse_timestamp(line.time).value_or(Duration{0}));
+    if (later != tasks.begin()) line.task = std::prev(later)->second;
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,31 @@
+#include "node/apps/tasks/proxies.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
+
+namespace terrace::node {
+
+bool ProxyStates::may_miss(const std::vector<ServiceView>& services) const {
+  const auto is_missed = [&](const std::string& host) { return !lagging.empty() || unserved.contains(host); };
+  return std::ranges::any_of(services, [&](const ServiceView& each) {
+    return each.running > 0 && std::ranges::any_of(each.hosts, is_missed);
+  });
+}
+
+ProxyStates proxy_states(const nlohmann::json& nodes, const WorkerReports& reports, const std::string& routes) {
+  ProxyStates states;
+  for (const nlohmann::json& node : nodes) {
+    if (!is_schedulable(node) || text_at(spec_labels(node), "role") != "worker") continue;
+    const std::string instance = instance_of_node(node);
+    const auto report = reports.find(instance);
+    if (report != reports.end()) states.unserved.insert(report->second.unserved.begin(), report->second.unserved.end());
+    const std::optional<std::string> loaded = report == reports.end() ? std::nullopt : report->second.routes;
+    if (!loaded) states.old.insert(instance);
+    if (loaded && !loaded->empty() && *loaded != routes) states.lagging.insert(instance);
+  }
+  return states;
+}
+
+}  // namespace terrace::node
