@@ -97,7 +97,8 @@ def main() -> None:
             until("the swarm leader publishes", lambda: account.object("etcd/apps/status.json"), 90)
             del engine.nodes[1]
             print(
-                "workers  processor ms a pass  Docker requests a pass  peak MiB  machines.json KiB  status.json KiB  requests of top and history"
+                "workers  processor ms a pass  Docker requests a pass  peak MiB  machines.json KiB  status.json KiB"
+                "  requests of top and history"
             )
             for size in sizes:
                 add_workers(account, member, engine, size)

@@ -8,7 +8,6 @@ import time
 from typing import Any
 
 import lab
-import public_shop
 import swarm
 from polling import until
 from public_shop import HOST

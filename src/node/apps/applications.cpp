@@ -187,8 +187,8 @@ void Applications::reconcile_databases(bool was_deploying) {
 
 Task<Status<>> Applications::publish() {
   AppsReport current = report();
-  current.usage = usage_of(observed_.docker(), observed_.reports());
-  co_return co_await publisher_.publish(std::move(current));
+  std::function<Usage()> usage = [this] { return usage_of(observed_.docker(), observed_.reports()); };
+  co_return co_await publisher_.publish(std::move(current), std::move(usage));
 }
 
 void Applications::add_unreadable(AppsReport& report) const {

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <utility>
 
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
@@ -108,20 +107,21 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
   return report;
 }
 
-Task<Status<>> StatusPublisher::publish(AppsReport report) {
-  std::optional<Usage> usage = std::exchange(report.usage, std::nullopt);
+Task<Status<>> StatusPublisher::publish(AppsReport report, std::function<Usage()> usage) {
   const std::string content = to_text(report);
   const Duration now = clock_.monotonic();
-  const Duration interval =
-      activity_.is_recent() && usage != usage_ ? kActiveUsageInterval : activity_.report_interval();
-  if (published_ && content == content_ && now - *published_ < interval) co_return Status<>();
-  report.usage = usage;
+  const Duration age = published_ && content == content_ ? now - *published_ : Duration::max();
+  const bool is_due = age >= activity_.report_interval();
+  if (!is_due && (!activity_.is_recent() || age < kActiveUsageInterval)) co_return Status<>();
+  std::optional<Usage> current = usage ? std::optional(usage()) : std::nullopt;
+  if (!is_due && current == usage_) co_return Status<>();
+  report.usage = current;
   report.time = rfc3339(clock_.wall());
   const Status<> written = co_await kAppsReport.write(store_, std::move(report));
   if (!written.ok()) co_return written;
   published_ = now;
   content_ = content;
-  usage_ = std::move(usage);
+  usage_ = std::move(current);
   co_return written;
 }
 

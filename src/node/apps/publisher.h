@@ -1,6 +1,7 @@
 // Builds the status of the applications and publishes it in the bucket. Runs on the swarm leader.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -22,8 +23,8 @@ class StatusPublisher {
       : store_(store), clock_(clock), activity_(activity) {}
 
   // Sets the report's time and writes it. An unchanged report is written as a heartbeat, at the activity's interval.
-  // A change of the usage alone waits for that, unless an operator is active.
-  Task<Status<>> publish(AppsReport report);
+  // A change of the usage alone waits for that, unless an operator is active. `usage` is called only then.
+  Task<Status<>> publish(AppsReport report, std::function<Usage()> usage = {});
   // Makes the next publish() write.
   void reset() { published_.reset(); }
 
@@ -32,7 +33,7 @@ class StatusPublisher {
   const Clock& clock_;
   const Activity& activity_;
   std::optional<Duration> published_;  // monotonic
-  std::string content_;                // of the last report, without its time and its usage
+  std::string content_;                // of the last report, without its time and usage
   std::optional<Usage> usage_;         // of the last report
 };
 

@@ -88,6 +88,13 @@ class Health(unittest.TestCase):
         self.assertEqual(len([each for each in lines if " elapsed] " not in each]), 1)
         self.assertEqual(self.problems("etcd", "status", expect=0), [])
 
+    def test_commands_say_what_an_older_agent_lacks(self) -> None:
+        web = {"name": "web", "tasks": 1, "running": 1, "state": "running", "hosts": ["shop.example.com"]}
+        self.report(applications=({"name": "shop", "state": "running", "services": [web]},))
+        for line in "top", "history shop", "restart shop", "maintenance shop on", "logs shop -requests":
+            self.assertIn("too old", self.terrace("apps", *line.split(), expect=1))
+        self.assertIn('"complete": false', self.terrace("events", "-json"))
+
     def test_a_cluster_that_does_not_exist_is_not_healthy(self) -> None:
         self.assertIn("The cluster has no etcd nodes", self.before)
 

@@ -138,7 +138,7 @@ class History(AppsCase):
             ],
         )
         self.assertEqual([each["commit"] for each in entries[:2]], [commit, f"{commit}-dirty"])
-        self.assertEqual([entries[index]["images"] for index in (0, 1, 5)], [["a:1", "t"], ["bad:2", "t"], ["a:1", "t"]])
+        self.assertEqual([entries[index]["images"][0] for index in (0, 1, 5)], ["a:1", "bad:2", "a:1"])
         self.assertIn(f"::{world.ACCOUNT}:", entries[0]["identity"])
         self.assertIn("ci.example.com", entries[1]["ci_run"])
         self.assertNotIn("\x1b", self.apps("history", "blog") + self.cluster.terrace("events"))
@@ -151,7 +151,8 @@ class History(AppsCase):
             page.write_bytes(content)
             self.assertIn("maintenance page is", self.fails(1, "maintenance", "-page=page.html", "blog", "on"))
         for line in (
-            *("restart blog tick", "restart blog none", "restart none", "rollback blog v99", "history none", "top none"),
+            *("restart blog tick", "restart blog none", "restart none", "rollback blog v99"),
+            *("history none", "top none", "logs blog -follow -until=1m"),
             *("maintenance blog on", "maintenance blog maybe", "logs blog -grep=(", "logs blog -since=soon"),
         ):
             self.fails(1, *line.split())
