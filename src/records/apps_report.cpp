@@ -106,6 +106,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.optional("lost_listing", app.has_lost_listing);
   fields.optional("restarts", app.restarts);
   fields.optional("maintenance", app.maintenance);
+  fields.optional("maintenance_id", app.maintenance_id);
   fields.optional("last_deploy", app.last_deploy);
   fields.optional("runs", app.runs);
   if (!app.runs) return;

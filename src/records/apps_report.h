@@ -101,6 +101,7 @@ struct AppReport {
   bool has_lost_listing = false;                // it was listed, and the list is gone; see DesiredApp::unlists
   Restarts restarts = {};
   std::optional<Change> maintenance = {};        // that has turned it on
+  std::string maintenance_id = {};               // of its last change, also to off
   std::optional<HistoryEntry> last_deploy = {};  // or rollback
 
   uint64_t running() const;

@@ -155,7 +155,7 @@ class ClusterTest(unittest.TestCase):
         allowed = {role: {(action, resource) for statement in self.policy(role) for action in statement["Action"]
                           for resource in statement["Resource"]} for role in ("etcd", "worker")}
         records = ["apps/*", "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "requests/*",
-                   "problems/*", "repairs.json", "snapshots/*", "status.json"]
+                   "problems/*", "events.json", "repairs.json", "snapshots/*", "status.json"]
         parameters = f"arn:aws:ssm:{world.REGION}:{world.ACCOUNT}:parameter/harbor"
         parameter = f"{parameters}/etcd/ca"
         groups = f"arn:aws:autoscaling:{world.REGION}:{world.ACCOUNT}:autoScalingGroup:*:autoScalingGroupName/harbor"

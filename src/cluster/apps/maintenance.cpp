@@ -27,7 +27,7 @@ Result<std::string> read_maintenance_page(FileSystem& files, const std::string& 
 Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_on, const std::string& page) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  if (is_on && !all.features.contains(feature::kMaintenance)) return agent_too_old("a maintenance page");
+  if (!all.features.contains(feature::kMaintenance)) return agent_too_old("a maintenance page");
   if (is_on && report.hosts().empty())
     return refuse(app + " has no public address",
                   "Only a service with the label terrace.https gets a maintenance page.");
@@ -45,15 +45,14 @@ Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_
   return change.id;
 }
 
-Status<> await_maintenance(Apps& apps, const std::string& app, bool is_on, const std::string& id, Duration timeout) {
+Status<> await_maintenance(Apps& apps, const std::string& app, const std::string& id, Duration timeout) {
   const std::string continues = "The change continues in the cluster. To see why it waits, run \"terrace status\".";
   WaitOptions wait{.timeout = timeout, .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
   return wait_until(apps.cluster.loop, apps.reporter, wait, [&]() -> Result<Poll> {
     const AppsReport all = TRY(apps.report());
     const AppReport* report = find_app(all, app);
     if (report == nullptr) return unknown_app(app);
-    const bool is_seen =
-        apps.is_recent(all) && (is_on ? report->maintenance && report->maintenance->id == id : !report->maintenance);
+    const bool is_seen = report->maintenance_id == id;
     if (is_seen && all.lagging_proxies.empty()) return Poll::kDone;
     const std::optional<Maintenance> latest = TRY(apps.read_desired(app)).maintenance;
     if (!latest || latest->change.id != id)

@@ -380,6 +380,7 @@ class Judge {
   }
 
   void judge_applications(const AppsReport& report) {
+    verdict_.covers_applications = true;
     for (Problem& each : application_problems(facts_, report)) add(std::move(each));
     const auto running = std::ranges::count_if(report.applications, [](const AppReport& app) {
       return app.running() >= app.desired() && app.state != "failed" && app.state != "removing";

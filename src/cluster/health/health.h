@@ -36,8 +36,9 @@ inline constexpr const char* kDataLost = "etcd_data_lost";
 enum class HealthState : uint8_t { kHealthy, kDegraded, kCritical, kUnknown };
 
 struct Verdict {
-  std::vector<Problem> problems;  // worst first
-  std::string observed;           // "etcd has 3 of 3 members healthy (reported 9 seconds ago). ..."
+  std::vector<Problem> problems;     // worst first
+  std::string observed;              // "etcd has 3 of 3 members healthy (reported 9 seconds ago). ..."
+  bool covers_applications = false;  // not while etcd or the swarm is down
 
   HealthState state() const;
   // Returns the exit code for monitors: 0 if healthy, 2 after a problem, 1 if unknown.

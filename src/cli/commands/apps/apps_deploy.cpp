@@ -259,8 +259,7 @@ int apps_maintenance_command(Context& context, const Arguments& arguments) {
   return command.run(true, [&](Apps& apps) -> Result<int> {
     const std::string id = TRY(cluster::set_maintenance(apps, app, is_on, *page));
     const Signals signals(context);
-    const Status<> done =
-        command.detach ? Status<>() : cluster::await_maintenance(apps, app, is_on, id, command.timeout);
+    const Status<> done = command.detach ? Status<>() : cluster::await_maintenance(apps, app, id, command.timeout);
     if (!done.ok()) return command.end_wait(done.error());
     apps.reporter.event({{"name", app}, {"maintenance", is_on}, {"request", id}},
                         command.detach

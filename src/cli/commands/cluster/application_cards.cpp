@@ -85,15 +85,13 @@ CardLines backup_lines(const AppsReport& report, const AppReport& app, int64_t n
 
 }  // namespace
 
-std::string application_cards(const AppsReport& report, const std::vector<cluster::Problem>& problems, int64_t now) {
+std::string application_cards(const AppsReport& report, const cluster::Verdict& verdict, int64_t now) {
   using Level = cluster::Problem::Level;
-  // Without a verdict on the swarm, an old report must not look healthy.
-  const bool is_judged = cluster::is_recent_report(report.time, std::chrono::seconds(now));
   std::multimap<int, std::string> cards;
   for (const AppReport& app : report.applications) {
-    const auto worst = std::ranges::find(problems, app.name, &cluster::Problem::app);
-    const bool is_well = worst == problems.end();
-    const bool is_unknown = !is_judged || (is_well && app.is_degraded());
+    const auto worst = std::ranges::find(verdict.problems, app.name, &cluster::Problem::app);
+    const bool is_well = worst == verdict.problems.end();
+    const bool is_unknown = !verdict.covers_applications;
     const char* kind = is_unknown ? "unknown" : is_well ? "healthy" : to_string(worst->level);
     CardLines addresses;
     for (const std::string& host : app.hosts()) addresses.push_back("https://" + host + "/");

@@ -3,13 +3,12 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "cluster/health/health.h"
 
 namespace terrace::cli {
 
 // Returns HTML with a card for each application, the worst first. `now` is in seconds since 1970.
-std::string application_cards(const AppsReport& report, const std::vector<cluster::Problem>& problems, int64_t now);
+std::string application_cards(const AppsReport& report, const cluster::Verdict& verdict, int64_t now);
 
 }  // namespace terrace::cli

@@ -184,7 +184,7 @@ std::string etcd_part(const ClusterReport& etcd, int64_t now) {
 }
 
 std::string applications_part(const AppsReport& report, const cluster::Verdict& verdict, int64_t now) {
-  const std::string cards = application_cards(report, verdict.problems, now);
+  const std::string cards = application_cards(report, verdict, now);
   return fmt::format(
       "<section id=\"applications\">\n<h2>Applications <span class=\"quiet\">reported {}</span></h2>\n{}</section>\n",
       html_text(ago(report.time, now)),

@@ -49,6 +49,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.failed_task = record.failed_task;
   report.scales = record.target.scales;
   report.restarts = record.target.restarts;
+  if (desired.maintenance) report.maintenance_id = desired.maintenance->change.id;
   if (desired.maintenance && desired.is_in_maintenance()) report.maintenance = desired.maintenance->change;
   for (const auto& [key, version] : record.kept_secrets) report.rejected_secrets.insert(key);
   report.services = std::move(services);
