@@ -38,6 +38,12 @@ Task<bool> append_events(DurableStore& bucket, std::vector<ClusterEvent> events,
     written = Failure{stored.error()};
     co_return false;
   }
+  // Until nodes have stored something, the bucket must stay empty enough to be destroyed without -force.
+  if (!stored->value) {
+    const Result<Stored<Marker>> marker = co_await kMarker.read(bucket, IfDamaged::kNoValue);
+    if (!marker.ok()) written = Failure{marker.error()};
+    if (!marker.ok() || marker->object.etag.empty()) co_return marker.ok();
+  }
   OperationLog log = stored->value.value_or(OperationLog());
   for (ClusterEvent& each : events) add_event(log.events, std::move(each));
   written = co_await kOperationLog.update(bucket, stored->object, std::move(log));

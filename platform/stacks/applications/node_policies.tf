@@ -40,7 +40,7 @@ locals {
 
   # The policies of the stacks iam, applications and alarms, without the ARNs of StoreDatabaseUrls.
   etcd_policies_length = sum([
-    4681 + 31 * length(var.cluster_name) + 16 * length(var.region) + 32 * local.partition_length,
+    4734 + 32 * length(var.cluster_name) + 16 * length(var.region) + 33 * local.partition_length,
     length(var.alarm_emails) > 0 ? 172 : 0,
     var.backups == null ? 0 : 703 + 6 * length(var.cluster_name) + 2 * length(var.region) + 6 * local.partition_length,
   ])

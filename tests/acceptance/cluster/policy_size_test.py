@@ -20,14 +20,14 @@ class PolicySizeTest(unittest.TestCase):
         harbor = cluster.Cluster(moto.endpoint, stacks=("s3", "iam", "alarms", "applications"))
         self.addCleanup(harbor.close)
         harbor.set("alarm_emails", '["ops@example.com"]')
-        long_names = [f"app{number:029}" for number in range(42)]
+        long_names = [f"app{number:029}" for number in range(41)]
 
-        harbor.set("applications", with_databases([*long_names, "a" * 26, "b" * 28]))
+        harbor.set("applications", with_databases([*long_names, "c" * 10, "a" * 10, "b" * 4]))
         refusal = " ".join(harbor.terrace("plan", "all", expect=1).replace("│", " ").split())
         self.assertIn("Too many applications have database = true", refusal)
         self.assertIn("43 databases fit", refusal)
 
-        harbor.set("applications", with_databases([*long_names, "a" * 26, "b" * 27]))
+        harbor.set("applications", with_databases([*long_names, "c" * 10, "a" * 10, "b" * 3]))
         harbor.terrace("up", "-auto-approve", "all")
         iam = world.session(moto.endpoint)("iam")
         policies = [

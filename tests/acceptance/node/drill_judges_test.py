@@ -66,7 +66,8 @@ class Judges(unittest.TestCase):
     def test_a_seed_repeats_its_steps_and_the_seeds_have_all_kinds(self) -> None:
         steps = [step for seed in range(10) for step in plan.plan_of(seed, 50).steps]
         self.assertEqual(plan.plan_of(0, 20).steps, tuple(steps[:20]))
-        self.assertEqual({step.operation for step in steps}, {None, *plan.OPERATIONS, *plan.DATA_OPERATIONS})
+        operations = {None, *plan.OPERATIONS, *plan.DATA_OPERATIONS, *plan.UPKEEP_OPERATIONS}
+        self.assertEqual({step.operation for step in steps}, operations)
         self.assertEqual({step.fault for step in steps}, {None, *plan.FAULTS})
 
 
