@@ -21,14 +21,16 @@ constexpr Duration kWatchInterval = std::chrono::seconds(5);
 constexpr int kWatchRoundsAwake = 12;
 constexpr const char* kClearScreen = "\x1b[H\x1b[2J";
 
+std::string cpu_text(const TaskLoad& load) {
+  return load.millicores ? fmt::format("{}%", (*load.millicores + 5) / 10) : "-";
+}
+
 std::string tasks_table(const Usage& usage, int64_t now, bool color) {
   std::vector<std::vector<std::string>> rows = {
       {"APP", "TASK", "NODE", "STATE", "CPU", "MEMORY", "LIMIT", "RESTARTS", "AGE"}};
   for (const TaskUsage& each : usage.tasks) {
-    const std::optional<uint64_t> millicores = each.load ? each.load->millicores : std::nullopt;
     rows.push_back({each.app, each.task, each.instance.empty() ? "-" : each.instance, each.state,
-                    millicores ? fmt::format("{}%", (*millicores + 5) / 10) : "-",
-                    each.load ? cluster::size_text(each.load->memory) : "-",
+                    each.load ? cpu_text(*each.load) : "-", each.load ? cluster::size_text(each.load->memory) : "-",
                     each.memory_limit == 0 ? "none" : cluster::size_text(each.memory_limit),
                     std::to_string(each.restarts), age_text(each.since, now)});
   }
