@@ -115,8 +115,13 @@ class LogListing {
     size_t width = 0;
     for (int tail = options_.tail;; tail = kMaxLogLines) {
       if (node::is_search(selection(tail))) node::select_lines(selection(tail), &response.lines);
-      for (const LogLine& line : response.lines) width = std::max(width, line.task.size());
-      for (const LogLine& line : response.lines) show_line(line, width);
+      for (const LogLine& line : response.lines) {
+        if (line.request) width = std::max(width, line.task.size());  // the columns of requests are aligned at once
+      }
+      for (const LogLine& line : response.lines) {
+        width = std::max(width, line.task.size());
+        show_line(line, width);
+      }
       // A node that is down must not end the following of the others.
       if (!response.error.empty() && (!options_.follows || width == 0))
         return fail_with(Error::kOther, fmt::format("Not all logs of {} can be read", app_.name), response.error + ".");
