@@ -29,7 +29,7 @@ def send(host: str, path: str, body: object = None) -> str:
         connection.request("GET" if body is None else "POST", path, None if body is None else str(body))
         response = connection.getresponse()
         if response.status != 200:
-            raise OSError(f"status {response.status}")
+            raise OSError(f"status {response.status} {response.read(160).decode(errors='replace')}")
         return response.read().decode()
     finally:
         connection.close()

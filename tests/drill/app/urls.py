@@ -1,5 +1,7 @@
 """The drill's pages of the Django application. Each write is a number, for PostgreSQL or for Redis."""
 
+import socket
+import sys
 import time
 
 import redis
@@ -25,6 +27,10 @@ def store(request: HttpRequest) -> HttpResponse:
         if request.method == "POST":
             return HttpResponse(server.sadd("numbers", request.body))
         return JsonResponse([int(each) for each in server.smembers("numbers")], safe=False)
+
+
+def handler500(_: HttpRequest) -> HttpResponse:
+    return HttpResponse(f"{socket.gethostname()}: {sys.exc_info()[1]}", status=500)
 
 
 urlpatterns = [
