@@ -32,7 +32,7 @@ Error held_by_another(const Cluster& cluster, const std::optional<ClusterLease>&
                       lease ? ", or run \"terrace force-unlock " + shell_argument(lease->id) + "\"" : "")};
 }
 
-Task<bool> append_events(DurableStore& bucket, std::vector<ClusterEvent> events, Status<>& written) {
+Task<bool> append_event(DurableStore& bucket, ClusterEvent event, Status<>& written) {
   const Result<Stored<OperationLog>> stored = co_await kOperationLog.read(bucket);
   if (!stored.ok()) {
     written = Failure{stored.error()};
@@ -45,7 +45,7 @@ Task<bool> append_events(DurableStore& bucket, std::vector<ClusterEvent> events,
     if (!marker.ok() || marker->object.etag.empty()) co_return marker.ok();
   }
   OperationLog log = stored->value.value_or(OperationLog());
-  for (ClusterEvent& each : events) add_event(log.events, std::move(each));
+  add_event(log.events, std::move(event));
   written = co_await kOperationLog.update(bucket, stored->object, std::move(log));
   co_return written.ok();
 }
@@ -115,6 +115,13 @@ Status<> ClusterLock::acquire(const std::string& command, Duration timeout) {
   }));
   if (timeout > Duration{0}) reporter_.progress("");
   cluster_.loop.spawn(Lease::keep(cluster_.loop, lease_));
+  if (const std::optional<ClusterLease>& killed = stored.value; killed && lease_->held)
+    append({whole_seconds(aws::parse_timestamp(killed->renewed).value_or(Duration{0})),
+            "command",
+            "",
+            one_line("terrace " + killed->command + " has not released the cluster's lock."),
+            outcome::kUnknown,
+            {one_line(killed->who)}});
   return {};
 }
 
@@ -123,7 +130,6 @@ Result<bool> ClusterLock::try_to_acquire(Stored<ClusterLease>& stored) {
     // A damaged lease holds until it expires.
     stored = TRY(cluster_.loop.run(kClusterLease.read(*cluster_.bucket, IfDamaged::kNoValue)));
     if (!stored.object.etag.empty() && !is_abandoned(cluster_, stored)) break;
-    abandoned_ = stored.value;
     if (TRY(cluster_.loop.run(lease_->write(stored.object)))) return true;
   }
   return false;
@@ -148,21 +154,18 @@ Status<> ClusterLock::confirm(const Question& question) {
 void ClusterLock::record(const std::string& kind, const std::string& subject, const std::string& text,
                          bool has_succeeded) {
   if (!lease_->held) return;
-  std::vector<ClusterEvent> events;
-  if (const std::optional<ClusterLease> killed = std::exchange(abandoned_, std::nullopt))
-    events.push_back({whole_seconds(aws::parse_timestamp(killed->renewed).value_or(Duration{0})),
-                      "command",
-                      "",
-                      one_line("terrace " + killed->command + " has not released the cluster's lock."),
-                      outcome::kUnknown,
-                      {one_line(killed->who)}});
-  events.push_back({whole_seconds(cluster_.aws_time()), kind, one_line(subject), one_line(text),
-                    has_succeeded ? outcome::kSucceeded : outcome::kFailed, cluster_.origin()});
+  append({whole_seconds(cluster_.aws_time()), kind, one_line(subject), one_line(text),
+          has_succeeded ? outcome::kSucceeded : outcome::kFailed, cluster_.origin()});
+}
+
+void ClusterLock::append(ClusterEvent event) {
+  const std::string kind = event.kind;
+  const bool has_failed = event.outcome == outcome::kFailed;
   Status<> written;
-  Task<bool> append = append_events(*cluster_.bucket, std::move(events), written);
-  if (!has_succeeded) {  // perhaps because AWS does not respond
-    if (!run_within(cluster_.loop, kUnlockingTime, std::move(append))) cluster_.loop.drop_tasks();
-  } else if (!cluster_.loop.run(std::move(append))) {
+  Task<bool> request = append_event(*cluster_.bucket, std::move(event), written);
+  if (has_failed) {  // perhaps because AWS does not respond
+    if (!run_within(cluster_.loop, kUnlockingTime, std::move(request))) cluster_.loop.drop_tasks();
+  } else if (!cluster_.loop.run(std::move(request))) {
     reporter_.caution(
         fmt::format("This {} is missing from \"terrace events\": {}", kind, sentences_of(written.error())));
   }

@@ -38,12 +38,12 @@ class ClusterLock {
  private:
   struct Lease;
   Result<bool> try_to_acquire(Stored<ClusterLease>& stored);
+  void append(ClusterEvent event);
 
   const Cluster& cluster_;
   Reporter& reporter_;
   std::shared_ptr<Lease> lease_;  // the task that renews it may outlive the lock
   bool is_needed_ = false;
-  std::optional<ClusterLease> abandoned_;  // that this run has taken over
   std::unique_ptr<FileLock> folder_lock_;
 };
 

@@ -105,16 +105,6 @@ Result<pid_t> start_contained(const Contained& contained) {
   return Failure{text_of(contained.arguments[0] + ": " + fault.what, fault.code)};
 }
 
-Status<> inside_network(const std::string& path, const std::function<void()>& work) {
-  const Descriptor mine = open_file("/proc/thread-self/ns/net", O_RDONLY);
-  const Descriptor wanted = open_file(path, O_RDONLY);
-  if (mine.get() < 0 || wanted.get() < 0) return Failure{text_of(path, errno)};
-  if (::setns(wanted.get(), CLONE_NEWNET) != 0) return Failure{text_of("entering " + path, errno)};
-  work();
-  if (::setns(mine.get(), CLONE_NEWNET) != 0) return Failure{text_of("leaving " + path, errno)};
-  return {};
-}
-
 Status<> join_network(pid_t pid) {
   const std::string path = "/proc/" + std::to_string(pid) + "/root" + kNetworkFile;
   const Descriptor wanted = open_file(path, O_RDONLY);

@@ -8,6 +8,7 @@
 
 #include <sys/types.h>
 
+#include "base/network_namespace.h"
 #include "base/result.h"
 
 namespace terrace::lab {
@@ -24,9 +25,6 @@ struct Contained {
 // Starts a program as the first process of process and mount namespaces of its own, with a /proc that shows no others:
 // when it ends, or is killed, the kernel kills everything it started. Gives its process id; the caller waits for it.
 Result<pid_t> start_contained(const Contained& contained);
-
-// Runs `work` while this thread is inside the network namespace at `path`: sockets made then belong to it for good.
-Status<> inside_network(const std::string& path, const std::function<void()>& work);
 
 // Where a hub keeps a name of its own network namespace, in its own /run.
 inline constexpr const char* kNetworkFile = "/run/lab-network";

@@ -12,9 +12,12 @@ namespace terrace::lab {
 
 namespace {
 
-// What systemd does on a machine: the first stage, and the agent for as long as the machine is up.
+// What systemd does on a machine: the first stage, and the agent for as long as the machine is up. The files in /update
+// stand in for a staged update.
 constexpr const char* kBootstrap = R"(
 trap 'exit 0' TERM
+[ ! -d "$ROOT/update" ] || { cp -R "$ROOT/update/." "$ROOT" && rm -r "$ROOT/update"; }
+[ ! -e "$ROOT/etc/rc.local" ] || sh "$ROOT/etc/rc.local"
 until "$TERRACED" bootstrap -root="$ROOT" -supervisor=process; do sleep 1; done
 )";
 constexpr const char* kAgent = R"(
@@ -81,6 +84,12 @@ rm -rf "{}/run"
 kill -TERM 1
 )";
 
+constexpr const char* kUpdateEngine = R"(#!/bin/sh
+[ -e "{0}/update/etc/os-release" ] || exec echo CURRENT_OP=UPDATE_STATUS_IDLE
+. "{0}/update/etc/os-release"
+printf 'CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=%s\n' "$VERSION_ID"
+)";
+
 // What stands in the place of a program on a node whose clock is wrong.
 constexpr const char* kWithClock = R"(#!/bin/sh
 PATH="{}"
@@ -98,7 +107,8 @@ Status<> Node::write_tools(const std::string& folder) {
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   std::filesystem::create_directories(folder, error);
-  std::map<std::string, std::string> tools = {{"systemctl", fmt::format(kSystemctl, disk())}};
+  std::map<std::string, std::string> tools = {{"systemctl", fmt::format(kSystemctl, disk())},
+                                              {"update_engine_client", fmt::format(kUpdateEngine, disk())}};
   if (ahead_ != Duration(0)) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead_).count();
     const std::string terrace = std::filesystem::read_symlink("/proc/self/exe", error).string();

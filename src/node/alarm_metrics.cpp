@@ -43,11 +43,14 @@ AlarmSample sample_for_alarms(const AlarmFacts& facts, const std::set<std::strin
   metrics["BackupAgeMinutes"] = std::max<int64_t>(facts.now - facts.newest_snapshot, 0) / 60;
   int64_t due = facts.ca_expiry && *facts.ca_expiry - facts.now < kCaDueSeconds ? 1 : 0;
   int64_t fullest = 0;
+  int64_t failed_updates = std::ssize(facts.updates.failed);
   for (const Machine& machine : *facts.machines) {
     due += machine.condition.has(problem_code::kCertificateDue) ? 1 : 0;
+    failed_updates += machine.condition.has(problem_code::kUpdateStuck) ? 1 : 0;
     fullest = std::max(fullest, machine.condition.disk_percent);
   }
   metrics["CertificatesDue"] = due;
+  if (failed_updates > 0) metrics["FailedUpdates"] = failed_updates;
   if (fullest > 0) metrics["DiskPercent"] = fullest;
 
   const std::optional<Duration> reported = facts.apps ? aws::parse_timestamp(facts.apps->time) : std::nullopt;

@@ -19,6 +19,7 @@ struct AlarmFacts {
   int64_t newest_snapshot = 0;
   std::optional<int64_t> ca_expiry;
   std::optional<AppsReport> apps;
+  UpdateReport updates = {};
 };
 
 struct AlarmSample {

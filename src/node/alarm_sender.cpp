@@ -45,6 +45,7 @@ Task<AlarmFacts> AlarmSender::observe() {
   }
   facts.now = whole_seconds(parts_.loop.clock().wall());
   facts.newest_snapshot = whole_seconds(parts_.duties.newest_snapshot().value_or(started_));
+  facts.updates = parts_.duties.updates();
   facts.ca_expiry = parts_.ca_expiry();
   co_return facts;
 }

@@ -36,12 +36,16 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
           machine_of(settings, boot_time(effects.files, options.root)), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return members_.endpoints(); }, certificate_.paths(), *this}),
-      reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,
-                                     [this] { return members_.endpoints(); },
-                                     [this] { return members_.reached() && containers_.is_in_service(); },
-                                     [] { return always(); }, [this] { return containers_.may_reboot(); }},
-                   options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
-                   window_of(settings)),
+      reboot_lock_(
+          RebootLock::Parts{
+              effects.loop, effects.files, effects.random, etcd_, log_, [this] { return members_.endpoints(); },
+              monitor.system(),
+              [this] { return members_.reached() ? containers_.trouble_after_reboot() : "It does not reach etcd"; },
+              [] { return always(); },
+              [this] { return containers_.may_reboot(!monitor_.system().versions().update.empty()); },
+              [this] { containers_.end_trial(); }},
+          options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
+          window_of(settings)),
       certified_(effects.loop),
       stopped_(effects.loop) {}
 

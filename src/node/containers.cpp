@@ -12,6 +12,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kPollInterval = std::chrono::seconds(5);
+constexpr Duration kTrialInterval = std::chrono::seconds(2);
 constexpr Duration kRebootRequestTimeout = std::chrono::seconds(30);  // cancels a request that is not repeated
 constexpr Duration kDrainDelay = std::chrono::seconds(10);  // lets the leader notice that this node is leaving
 
@@ -64,6 +65,7 @@ Containers::Containers(const Parts& parts)
 
 Task<void> Containers::run() {
   if (!is_on()) {
+    trial_.end();
     co_await leave_swarm();
     co_return;
   }
@@ -72,8 +74,10 @@ Task<void> Containers::run() {
                                 parts_.endpoints, log_,
                                 settings.proxy_image.empty() ? kDefaultProxyImage : settings.proxy_image,
                                 settings.address, NodePaths(parts_.root).state + "/proxy"});
-    parts_.effects.loop.spawn(proxy_->run());
   }
+  if (trial_.keeps_tasks_away()) leave_for(Leaving::kReboot);
+  parts_.effects.loop.spawn(run_trial());
+  if (proxy_) parts_.effects.loop.spawn(proxy_->run());
   if (parts_.groups == nullptr) {
     roles_.emplace(RoleEndpoint::Parts{parts_.effects.loop, parts_.effects.network, processes_, parts_.client, docker_,
                                        parts_.settings, log_});
@@ -123,6 +127,11 @@ Task<void> Containers::leave_swarm() {
   }
 }
 
+void Containers::leave_for(Leaving why) {
+  agent_.leave_for(why);
+  if (proxy_) proxy_->set_leaving(why != Leaving::kNo);
+}
+
 Task<void> Containers::watch_for_termination() {
   // etcd nodes run no tasks.
   const Duration draining = parts_.groups == nullptr ? kDrainDelay : Duration{0};
@@ -130,9 +139,8 @@ Task<void> Containers::watch_for_termination() {
     Leaving why = co_await termination_notice(parts_.metadata);
     const Duration now = parts_.effects.clock.monotonic();
     if (reboot_requested_ && now - *reboot_requested_ > kRebootRequestTimeout) reboot_requested_.reset();
-    if (why == Leaving::kNo && reboot_requested_) why = Leaving::kReboot;
-    agent_.leave_for(why);
-    if (proxy_) proxy_->set_leaving(why != Leaving::kNo);
+    if (why == Leaving::kNo && (reboot_requested_ || trial_.keeps_tasks_away())) why = Leaving::kReboot;
+    leave_for(why);
     if (why == Leaving::kNo) leaves_since_.reset();
     if (why != Leaving::kNo && !leaves_since_) leaves_since_ = now;
     const bool may_be_empty = leaves_since_ && now - *leaves_since_ >= draining;
@@ -160,11 +168,48 @@ Task<void> Containers::reconcile(bool became_leader) {
   if (applications_) co_await applications_->reconcile(became_leader);
 }
 
-Task<bool> Containers::may_reboot() {
+std::optional<std::set<std::string>> Containers::served_routes() const {
+  return proxy_ ? proxy_->served_routes() : std::set<std::string>();
+}
+
+Task<Status<>> Containers::prepare_trial(bool is_update) {
+  const std::vector<std::string> endpoints = parts_.endpoints();
+  if (endpoints.empty()) co_return Failure{"no etcd endpoint is known"};
+  const Result<Machines> machines = co_await registered_machines(parts_.etcd, endpoints.front());
+  if (!machines.ok()) co_return Failure{machines.error()};
+  const Settings& settings = parts_.settings;
+  const bool has_substitute =
+      settings.role != "etcd" && std::ranges::any_of(*machines, [&](const Machine& each) {
+        return each.id != settings.instance && role_of(each) == settings.role && each.swarm.leaving == Leaving::kNo;
+      });
+  std::set<std::string> routes = served_routes().value_or(std::set<std::string>());
+  co_return co_await trial_.prepare(is_update, has_substitute, std::move(routes));
+}
+
+Task<void> Containers::run_trial() {
+  while (!ended_) {
+    if (proxy_) proxy_->set_held_back(trial_.keeps_requests_away());
+    Duration pause = kTrialInterval;
+    co_await parts_.effects.loop.sleep(pause);
+    co_await log_exceptions(log_, trial_.check(served_routes()));
+    warnings_.check("after the reboot", trial_.trouble().empty() ? Status<>() : Failure{trial_.trouble()});
+  }
+}
+
+std::string Containers::trouble_after_reboot() const {
+  if (!trial_.trouble().empty() || !proxy_ || proxy_->is_in_service()) return trial_.trouble();
+  return proxy_->problem().empty() ? "Its proxy is not ready" : proxy_->problem();
+}
+
+Task<bool> Containers::may_reboot(bool is_update) {
   if (!is_on() || !agent_.view().engine.in_swarm()) co_return true;
   if (!reboot_requested_) {  // a drain would end them
     const bool waits = co_await has_runs(docker_);
     if (waits) co_return false;
+    const Status<> prepared = co_await prepare_trial(is_update);
+    warnings_.check("preparing the reboot", prepared);
+    // A full disk must not keep an operator's reboot away.
+    if (!prepared.ok() && is_update) co_return false;
   }
   const Duration now = parts_.effects.clock.monotonic();
   reboot_requested_ = now;

@@ -24,6 +24,7 @@
 #include "node/swarm/etcd_swarm_registry.h"
 #include "node/swarm/role_endpoint.h"
 #include "node/swarm/swarm_agent.h"
+#include "node/updates/reboot_trial.h"
 
 namespace terrace::node {
 
@@ -52,9 +53,10 @@ class Containers final : public Reporter {
   void end();
 
   // Starts draining this node for a reboot, once it has no runs. Returns true once it is drained, or after a timeout.
-  Task<bool> may_reboot();
-  // Returns whether this node takes its share of the public requests, or need not.
-  bool is_in_service() const { return !proxy_ || proxy_->is_in_service(); }
+  Task<bool> may_reboot(bool is_update);
+  // Returns what does not work again since that reboot, or an empty string.
+  std::string trouble_after_reboot() const;
+  void end_trial() { trial_.end(); }
   // Returns one line about what the proxy can't do, or an empty string.
   std::string proxy_problem() const { return proxy_ ? proxy_->problem() : ""; }
   // The same about the AWS roles of tasks.
@@ -72,6 +74,10 @@ class Containers final : public Reporter {
   Task<void> leave_swarm();
   Task<void> watch_for_termination();
   Task<void> keep_room_for_tasks();
+  Task<Status<>> prepare_trial(bool is_update);
+  Task<void> run_trial();
+  std::optional<std::set<std::string>> served_routes() const;
+  void leave_for(Leaving why);
   Task<void> reconcile(bool became_leader);
 
   Parts parts_;
@@ -90,6 +96,9 @@ class Containers final : public Reporter {
   std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;    // once run() was called
   WriterPause pause_{parts_.effects.loop, docker_, log_};
+  DockerProbes probes_{docker_, parts_.effects.network, parts_.effects.network, parts_.root, parts_.settings.address};
+  RebootTrial trial_{probes_, parts_.effects.files, parts_.effects.clock, NodePaths(parts_.root).state + "/trial.json",
+                     boot_identity(parts_.effects.files)};
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;

@@ -67,12 +67,12 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return own_endpoint(); }, certificate_.paths(), *this, &groups_,
                                     &activity_, &watch_}),
-      reboot_lock_(
-          RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_, [this] { return own_endpoint(); },
-                            [this] { return !own_endpoint().empty() && agent_.status().leader != 0; },
-                            [this] { return may_reboot_one(); }, [this] { return prepare_reboot(); }},
-          options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
-          window_of(settings)),
+      reboot_lock_(RebootLock::Parts{effects.loop, effects.files, effects.random, etcd_, log_,
+                                     [this] { return own_endpoint(); }, monitor.system(),
+                                     [this] { return trouble_after_reboot(); }, [this] { return may_reboot_one(); },
+                                     [this] { return prepare_reboot(); }, [this] { containers_.end_trial(); }},
+                   options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
+                   window_of(settings)),
       node_observer_(NodeObserver::Parts{effects.loop, effects.network, effects.network, client, etcd_, store_,
                                          settings, certificate_.paths(), join_path(options.root, "run/docker.sock"),
                                          kExporterPort, [this] { return duties_.leads(); }}),
@@ -247,6 +247,11 @@ Task<bool> EtcdNode::may_be_without_one() {
   co_return can_spare_one(cluster->members);
 }
 
+std::string EtcdNode::trouble_after_reboot() const {
+  const bool serves = !own_endpoint().empty() && agent_.status().leader != 0;
+  return serves ? containers_.trouble_after_reboot() : "Its etcd does not serve";
+}
+
 Task<bool> EtcdNode::may_reboot_one() {
   if (!containers_.can_spare_one()) co_return false;
   co_return co_await may_be_without_one();
@@ -256,7 +261,7 @@ Task<bool> EtcdNode::may_reboot_one() {
 Task<bool> EtcdNode::prepare_reboot() {
   const bool has_fresh_reports = activity_.is_recent();
   activity_.note();
-  const bool is_drained = co_await containers_.may_reboot();
+  const bool is_drained = co_await containers_.may_reboot(!monitor_.system().versions().update.empty());
   co_return is_drained&& has_fresh_reports;
 }
 

@@ -52,6 +52,7 @@ class EtcdNode final : public RoleNode {
   std::vector<std::string> own_address() const;
   std::string start_failure() const;
   Task<bool> may_be_without_one();
+  std::string trouble_after_reboot() const;
   Task<bool> may_reboot_one();
   Task<bool> prepare_reboot();
 

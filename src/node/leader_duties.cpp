@@ -6,7 +6,6 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/etcd/documents.h"
-#include "node/etcd/reboot_lock.h"
 #include "node/node_events.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
@@ -65,6 +64,7 @@ Task<void> LeaderDuties::round() {
     defragmented_ = parts_.clock.monotonic();
     published_members_.clear();  // another leader may have replaced the object
     node_log_.reset();
+    updates_.reset();
     parts_.activity.note();
     parts_.log.write(LogLevel::kInfo, "this node's etcd is the leader");
     const Result<std::optional<Duration>> newest = co_await parts_.snapshots.newest();
@@ -72,7 +72,7 @@ Task<void> LeaderDuties::round() {
   }
   co_await fulfil("polling for requests", poll_for_requests());
   co_await fulfil("taking snapshots", back_up());
-  co_await fulfil("releasing reboot locks", free_reboot_places());
+  co_await fulfil("managing the reboot locks", keep_updates());
   if (!parts_.flannel.empty() && !flannel_configured_) co_await fulfil("configuring flannel", configure_flannel());
   co_await fulfil("publishing the cluster's state", publish());
 }
@@ -100,6 +100,9 @@ Task<void> LeaderDuties::poll_for_requests() {
     co_await poll_groups(kIdlePoll);
     co_return;
   }
+  const Result<Stored<UpdateRequest>> updates = co_await kUpdateRequest.read_cached(parts_.watch);
+  warnings_.check("reading whether updates are held", updates);
+  updates_.use(updates);
   if (has_requests) co_await fulfil("answering requests for certificates", answer_certificate_requests());
   if (has_backup) co_await fulfil("answering a request for a snapshot", answer_request());
 }
@@ -135,14 +138,10 @@ Task<Result<bool>> LeaderDuties::is_gone(std::string instance) {
   co_return !*ours;
 }
 
-Task<void> LeaderDuties::free_reboot_places() {
+Task<void> LeaderDuties::keep_updates() {
   std::string endpoint = client_endpoint(parts_.agent.view().address);
-  std::function<Task<Result<bool>>(std::string)> gone = [this](std::string instance) {
-    return is_gone(std::move(instance));
-  };
-  const Status<> freed =
-      co_await free_places_of_the_gone(parts_.etcd, std::move(endpoint), std::move(gone), parts_.log);
-  warnings_.check("releasing reboot locks", freed);
+  const Status<> kept = co_await updates_.reconcile(std::move(endpoint));
+  warnings_.check("managing the reboot locks", kept);
 }
 
 // What flanneld reads (its "etcd mode"). A configuration that somebody has put there stays.
@@ -263,6 +262,7 @@ Task<ClusterReport> LeaderDuties::inspect(const Cluster& cluster, std::vector<Al
   }
   if (newest_snapshot_) report.newest_snapshot = snapshot_key(*newest_snapshot_);
   report.backup = backup_;
+  report.updates = updates_.report();
   co_return report;
 }
 

@@ -12,6 +12,7 @@
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
+#include "node/updates/update_keeper.h"
 #include "records/cached_record.h"
 #include "records/catalog.h"
 #include "records/etcd.h"
@@ -39,6 +40,7 @@ class LeaderDuties {
   bool leads() const;
   // Wall time of the newest snapshot that is known here.
   std::optional<Duration> newest_snapshot() const { return newest_snapshot_; }
+  const UpdateReport& updates() const { return updates_.report(); }
 
  private:
   Task<void> round();
@@ -47,7 +49,7 @@ class LeaderDuties {
   Task<void> back_up();
   Task<void> trim_snapshots();
   Task<void> answer_request();
-  Task<void> free_reboot_places();
+  Task<void> keep_updates();
   Task<Result<bool>> is_gone(std::string instance);
   Task<void> publish();
   Task<void> publish_registry();
@@ -82,6 +84,9 @@ class LeaderDuties {
   bool flannel_configured_ = false;
   std::optional<BackupAnswer> backup_;
   CachedRecord<NodeLog> node_log_{parts_.store, kNodeLog};
+  UpdateKeeper updates_{{parts_.clock, parts_.etcd, parts_.log,
+                         [this](std::string instance) { return is_gone(std::move(instance)); },
+                         [this](const std::string& instance) { return registered_.contains(instance); }}};
   WarnOnce warnings_{parts_.log};
 };
 

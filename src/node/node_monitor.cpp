@@ -52,6 +52,9 @@ void NodeMonitor::start(Registration& registration, const NodeCertificate& certi
   Loop& loop = effects_.loop;
   loop.spawn(poll([this] { return check(); }, kConditionInterval, "checking the node"));
   if (etcd_failure_) loop.spawn(poll([this] { return publish(); }, kConditionInterval, "publishing problems"));
+  // A request would start a Docker that nothing needs.
+  if (!settings_.containers.empty() || (systemd_ && etcd_failure_))
+    loop.spawn(poll([this] { return read_docker_version(); }, kDockerCheckInterval, "reading Docker's version"));
   // Without systemd, the disks and Docker are not the node's own.
   if (!systemd_) return;
   loop.spawn(poll([this] { return retry_mounts(); }, kConditionInterval, "mounting disks"));
@@ -99,11 +102,28 @@ Task<Status<>> NodeMonitor::check() {
   }
   if (is_certificate_due_) add(problem_code::kCertificateDue, "Its certificate expires within 12 hours");
   for (const auto& [code, message] : reports_) add(code.c_str(), message());
+  add(problem_code::kUpdateStuck, system_.problem());
   add(problem_code::kConfiguration, bootstrap_.problem());
   if (!pending_.paths().empty())
     add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
   set_condition(std::move(condition));
+  registration_->set_versions(versions());
   co_return Status<>();
+}
+
+// Docker changes only with the system, and so with a reboot. Other checks report a Docker that does not respond.
+Task<Status<>> NodeMonitor::read_docker_version() {
+  if (!docker_version_.empty() || !docker_failure_.empty() || docker_lacked_disk_) co_return Status<>();
+  const std::string path = "/version";
+  const DockerEngine::Response version = co_await docker_.get(path);
+  if (version.ok()) docker_version_ = text_at(*version, "Version");
+  co_return Status<>();
+}
+
+NodeVersions NodeMonitor::versions() const {
+  NodeVersions versions = system_.versions();
+  versions.docker = docker_version_;
+  return versions;
 }
 
 void NodeMonitor::set_condition(NodeCondition condition) {
@@ -218,6 +238,7 @@ bool NodeMonitor::health(nlohmann::json& document) const {
   nlohmann::json condition = nlohmann::json::object();
   write_condition(condition_, &condition);
   document["problems"] = list_at(condition, "problems");
+  document["versions"] = json_of(versions());
   std::string problem = bootstrap_.problem();
   for (const NodeProblem& each : condition_.problems) {
     if (each.code == problem_code::kEtcdImage) problem = problem.empty() ? each.message : each.message + "; " + problem;
@@ -237,9 +258,13 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
   for (const char* code : {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration,
-                           kRebootPending, kCertificateDue, kProxy})
+                           kRebootPending, kCertificateDue, kProxy, kUpdateStuck})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
+  const NodeVersions now = versions();
+  metrics.gauge("versions_info", "The versions of this node's system and Docker, and the update that waits.", 1,
+                fmt::format("os={},release={},docker={},update={}", json_text(now.os), json_text(now.release),
+                            json_text(now.docker), json_text(now.update)));
   if (!condition_.configuration.empty())
     metrics.gauge("configuration_info", "The applied version of the configuration.", 1,
                   "version=" + json_text(condition_.configuration));

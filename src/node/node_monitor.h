@@ -10,6 +10,7 @@
 #include "base/processes.h"
 #include "node/boot/bootstrap.h"
 #include "node/boot/disks.h"
+#include "node/boot/system_updates.h"
 #include "node/program.h"
 #include "node/runtime/certificates.h"
 #include "node/runtime/journal.h"
@@ -30,6 +31,8 @@ class NodeMonitor final : public Reporter {
   void start(Registration& registration, const NodeCertificate& certificate, std::function<std::string()> etcd_failure);
   // Adds a problem to the node's condition, for as long as `message` returns a text.
   void report(const char* code, std::function<std::string()> message) { reports_[code] = std::move(message); }
+  // The reboot lock refreshes it.
+  SystemUpdates& system() { return system_; }
   // A node is unhealthy while a disk is missing, unusable or full.
   bool health(nlohmann::json& document) const override;
   void metrics(Metrics& metrics) const override;
@@ -40,6 +43,8 @@ class NodeMonitor final : public Reporter {
   Task<Status<>> retry_mounts();
   Task<Status<>> check_docker();
   Task<Status<>> start_docker();
+  Task<Status<>> read_docker_version();
+  NodeVersions versions() const;
   Task<Status<>> systemctl(std::vector<std::string> arguments);
   Task<Status<>> remove_images();
   Task<Status<>> publish();
@@ -58,6 +63,8 @@ class NodeMonitor final : public Reporter {
   ImageCleaner cleaner_;
   NodeDisks disks_;
   PendingReboot pending_;
+  SystemUpdates system_{effects_.loop, effects_.files, root_};
+  std::string docker_version_;
   Registration* registration_ = nullptr;
   const NodeCertificate* certificate_ = nullptr;
   std::function<std::string()> etcd_failure_;

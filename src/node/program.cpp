@@ -44,7 +44,8 @@ struct Program::Impl {
         aws_log_(effects.clock, "aws", LogLevel::kWarn),
         bootstrap_log_(effects.clock, "configuration"),
         apps_log_(effects.clock, "applications"),
-        server_(effects.loop, effects.network, [this](const PageRequest& request) { return page(request); }) {}
+        server_(effects.loop, effects.network,
+                HttpServer::SlowAnswer([this](PageRequest request) { return respond(std::move(request)); })) {}
 
   Task<int> run(Event& stop) {
     effects_.loop.spawn(begin());
@@ -226,19 +227,19 @@ struct Program::Impl {
 
   // Zincati, the updater of Fedora CoreOS, asks before it reboots into an update, and tells when it is done
   // (https://coreos.github.io/zincati/development/fleetlock/protocol/). The place is given back without being told.
-  Page fleet_lock(const PageRequest& request) {
-    const auto marked = request.headers.find("fleet-lock-protocol");
-    if (marked == request.headers.end() || marked->second != "true")
-      return Page{400, "text/plain", "the header fleet-lock-protocol must be true\n"};
-    if (request.path == "/v1/steady-state" || role_->reboot_lock().may_reboot())
-      return Page{200, "application/json", "{}\n"};
+  Task<Page> respond(PageRequest request) {
+    const bool is_before_reboot = request.path == "/v1/pre-reboot";
+    if (request.method != "POST" || (!is_before_reboot && request.path != "/v1/steady-state")) co_return page(request);
+    if (request.headers["fleet-lock-protocol"] != "true")
+      co_return Page{400, "text/plain", "the header fleet-lock-protocol must be true\n"};
+    bool is_granted = true;
+    if (is_before_reboot) is_granted = co_await role_->reboot_lock().may_reboot();
+    if (is_granted) co_return Page{200, "application/json", "{}\n"};
     const nlohmann::json wait{{"kind", "not_yet"}, {"value", "it is not this node's turn to reboot"}};
-    return Page{503, "application/json", json_text(wait) + "\n"};
+    co_return Page{503, "application/json", json_text(wait) + "\n"};
   }
 
   Page page(const PageRequest& request) {
-    const bool is_fleet_lock = request.path == "/v1/pre-reboot" || request.path == "/v1/steady-state";
-    if (is_fleet_lock && request.method == "POST") return fleet_lock(request);
     if (request.method != "GET") return Page{405, "text/plain", "only GET is allowed\n"};
     if (request.path == "/health") {
       nlohmann::json document{

@@ -61,6 +61,9 @@ const Record<ApplyRequest> kApplyRequest =
 const Record<RepairRecord> kRepairs =
     declare_record<RepairRecord>("etcd/repairs.json", 8 * kMiB, "auto-repair's pauses, replacements and known volumes",
                                  "No node is replaced until it is repaired. Restore its previous version in S3.");
+const Record<UpdateRequest> kUpdateRequest = declare_record<UpdateRequest>(
+    "etcd/updates.json", 64 * kKiB, "whether the nodes' updates are held",
+    "Updates are held meanwhile. Run \"terrace updates hold\" or \"terrace updates resume\".");
 const Record<RollNotice> kRollNotice =
     declare_record<RollNotice>("etcd/roll.json", 16 * kKiB, "until when a roll holds auto-repair", kDelete);
 const Record<RollRecord> kEtcdRoll = declare_record<RollRecord>(

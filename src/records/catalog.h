@@ -39,6 +39,7 @@ extern const Record<std::string> kNodeCertificate;
 extern const Record<SwarmObject> kSwarmObject;
 extern const Record<ApplyRequest> kApplyRequest;
 extern const Record<RepairRecord> kRepairs;
+extern const Record<UpdateRequest> kUpdateRequest;
 extern const Record<RollNotice> kRollNotice;
 extern const Record<RollRecord> kEtcdRoll;
 extern const Record<RollRecord> kRoleRoll;

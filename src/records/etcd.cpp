@@ -64,6 +64,7 @@ void describe(Fields& fields, ClusterReport& report) {
   fields.always("alarms", report.alarms);
   fields.always("newest_snapshot", report.newest_snapshot);
   fields.optional("backup", report.backup);
+  fields.optional("updates", report.updates);
 }
 
 void describe(Fields& fields, BackupRequest& request) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 #include "records/document.h"
+#include "records/updates.h"
 
 namespace terrace::inline records {
 
@@ -78,6 +79,7 @@ struct ClusterReport {
   std::vector<std::string> alarms;
   std::string newest_snapshot;  // key; empty for none
   std::optional<BackupAnswer> backup;
+  std::optional<UpdateReport> updates = {};  // nullopt with older agents
 };
 
 struct BackupRequest {

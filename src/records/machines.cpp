@@ -19,6 +19,7 @@ void describe(Fields& fields, Machine& machine) {
   fields.optional("clock_ahead_seconds", ahead_s);
   machine.clock_ahead_s = ahead_s;
   fields.optional("booted", machine.booted);
+  if (fields.is_reading() || machine.versions != NodeVersions()) fields.always("versions", machine.versions);
   describe(fields, machine.swarm);
   describe(fields, machine.condition);
   fields.layout = Layout::kBare;

@@ -6,6 +6,7 @@
 #include <vector>
 #include "records/node_condition.h"
 #include "records/swarm.h"
+#include "records/updates.h"
 
 namespace terrace::inline records {
 
@@ -19,6 +20,7 @@ struct Machine {
   int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
   NodeCondition condition = {};
   int64_t booted = 0;  // when its agent first ran after the last boot; 0 with older agents
+  NodeVersions versions = {};
   bool operator==(const Machine&) const = default;
 };
 

@@ -27,6 +27,7 @@ inline constexpr const char* kRebootPending = "reboot_pending";    // changes ta
 inline constexpr const char* kCertificateDue = "certificate_due";  // its renewal is overdue
 inline constexpr const char* kRoles = "roles";                     // tasks do not get their AWS roles
 inline constexpr const char* kProxy = "proxy";                     // HAProxy does not run, or lacks routes
+inline constexpr const char* kUpdateStuck = "update_stuck";        // reboots have not installed the waiting update
 }  // namespace problem_code
 
 struct NodeProblem {

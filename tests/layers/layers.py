@@ -13,7 +13,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 SUBFOLDERS = {
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
              "apps/state", "apps/history", "apps/registry", "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data",
-             "apps", ""],
+             "apps", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "states", "health", "etcd", "nodes", "run",
                 "apps", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",

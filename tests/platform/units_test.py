@@ -128,12 +128,13 @@ class EtcdImage(Script):
         self.tool("docker", r"""case "$1 $2" in
   "image inspect") [ -f "images/$6" ] && echo "id-$6" ;;
   "image ls") ls images ;;
-  pull*) cp "registry/$4" images/ 2>/dev/null || { echo "manifest unknown" >&2; exit 1; } ;;
+  pull*) install -D "registry/$4" "images/$4" 2>/dev/null || { echo "manifest unknown" >&2; exit 1; } ;;
   create*) cp "images/$4" created ;;
   cp*) for name in etcd etcdutl; do
     printf '#!/bin/sh\necho %s\n' "$(<created)" > "$3/$name"; chmod +x "$3/$name"
   done ;;
   container*) exit 1 ;;
+  tag*) mkdir -p "images/$(dirname "$4")" && cp "images/$3" "images/$4" ;;
 esac""")
 
     def switch(self, image):
@@ -157,6 +158,14 @@ esac""")
             self.assertIn("3.5.1", self.read("opt/terrace/bin/etcdutl"))
         self.assertEqual(self.switch("etcd:3.6.1"), (0, "etcd:3.6.1"))
         self.assertIn("3.6.1", self.read("opt/terrace/bin/etcdutl"))
+
+    def test_either_of_etcds_registries_is_enough(self):
+        quay, gcr = "quay.io/coreos/etcd:v3.5.", "gcr.io/etcd-development/etcd:v3.5."
+        for wanted, published in (quay + "1", gcr + "1"), (gcr + "2", quay + "2"):
+            self.write(f"registry/{published}", "etcd Version: 3.5.1")
+            self.assertEqual(self.switch(wanted), (0, wanted))
+        self.write(f"registry/{gcr}3@sha256:0", "etcd Version: 3.5.1")
+        self.assertEqual(self.switch(quay + "3@sha256:0"), (1, gcr + "2"))
 
     def test_a_new_docker_disk_gets_the_last_good_image_again(self):
         self.switch("etcd:3.5.1")

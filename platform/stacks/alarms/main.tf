@@ -22,6 +22,10 @@ locals {
       metric = "BackupAgeMinutes", comparison = "GreaterThanThreshold", threshold = 150, minutes = 1, missing = "ignore"
       text   = "The newest snapshot of etcd is over 150 minutes old."
     }
+    updates = {
+      metric = "FailedUpdates", comparison = "GreaterThanThreshold", threshold = 0, minutes = 1, missing = "notBreaching"
+      text   = "An update of a node's operating system has failed."
+    }
   }
 
   application_alarms = {

@@ -50,6 +50,7 @@ constexpr Command kClusterCommands[] = {
     {"permissions", "Print the IAM policy that an operator needs", permissions_command},
     {"selftest", "Test terrace in your AWS account, on a temporary cluster", selftest_command},
     {"session", "Lock or unlock the whole cluster", session_command},
+    {"updates", "Show, hold or resume the updates of the nodes' operating system", updates_command},
     {"vpc-id", "Print the VPC's ID", vpc_id_command},
 };
 

@@ -63,6 +63,7 @@ int lab_command(Context& context, const Arguments& arguments);
 int keys_command(Context& context, const Arguments& arguments);
 int alarms_command(Context& context, const Arguments& arguments);
 int autorepair_command(Context& context, const Arguments& arguments);
+int updates_command(Context& context, const Arguments& arguments);
 int machines_command(Context& context, const Arguments& arguments);
 int metadata_command(Context& context, const Arguments& arguments);
 int modules_command(Context& context, const Arguments& arguments);

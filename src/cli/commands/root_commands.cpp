@@ -104,12 +104,7 @@ class RootRun {
     Signals signals(context_);
     start();
     bool good = make_plan("OperationTypeApply");
-    if (good) {
-      good = approve_and_apply(signals);
-      guard_.record(operation_->run().plan(), good);
-    }
-    close();
-    return good ? 0 : 1;
+    return finish_apply(good, signals);
   }
 
   int apply_file(const std::string& path) {
@@ -140,15 +135,17 @@ class RootRun {
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
     flags_.auto_approve = true;  // a saved plan is applied without a question
-    if (good) {
-      good = approve_and_apply(signals);
-      guard_.record(operation_->run().plan(), good);
-    }
+    return finish_apply(good, signals);
+  }
+
+ private:
+  int finish_apply(bool has_plan, Signals& signals) {
+    const bool good = has_plan && approve_and_apply(signals);
+    if (has_plan) guard_.record(operation_->run().plan(), good);
     close();
     return good ? 0 : 1;
   }
 
- private:
   void start() {
     const apply::Effects own = providers_.effects(working_directory(), &view_->plan_observer());
     operation_ = std::make_unique<apply::Operation>(

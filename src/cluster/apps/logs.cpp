@@ -43,6 +43,7 @@ class LogListing {
     const AppReport* found = find_app(report, app);
     if (found != nullptr) app_ = *found;
     app_.name = app;
+    leader_searches_ = report.features.contains(feature::kRequestLogs);
     if (!options_.from_nodes) sources_ = TRY(find_log_sources(apps_, app, app_.version));
     return found != nullptr || !sources_.group.empty() ? Status<>() : unknown_app(app);
   }
@@ -103,6 +104,8 @@ class LogListing {
 
   Status<> show(LogReader reader) {
     LogResponse first = TRY(reader.next());
+    if (!leader_searches_ && !reader.uses_group() && node::is_search(selection(0)))
+      apps_.reporter.caution("The swarm leader has an older agent, so only the last MiB of the logs is searched.");
     if (first.lines.empty() && reader.uses_group() && options_.since.empty() && !node::is_search(selection(0)))
       apps_.reporter.note(
           fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
@@ -143,6 +146,7 @@ class LogListing {
   const LogOptions& options_;
   AppReport app_;
   LogSources sources_;
+  bool leader_searches_ = true;
 };
 
 }  // namespace
@@ -218,9 +222,11 @@ Result<LogResponse> LogReader::read(bool is_last) {
 
 Result<LogResponse> LogReader::read_from_leader() {
   LogResponse response = TRY(request_lines());
+  // The overlap of the next requests must not bring back what -tail has left out.
+  if (returned_.empty() && request_.requests && !response.lines.empty()) first_time_ = response.lines.front().time;
   // Equal lines of one response are all new.
   std::erase_if(response.lines, [&](const LogLine& each) {
-    return returned_.contains({each.time, each.task, each.text});
+    return each.time < first_time_ || returned_.contains({each.time, each.task, each.text});
   });
   for (const LogLine& each : response.lines) returned_.emplace(each.time, each.task, each.text);
   if (!returned_.empty()) continue_after(std::get<0>(*returned_.rbegin()));

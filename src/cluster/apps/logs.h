@@ -51,6 +51,7 @@ class LogReader {
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
+  std::string first_time_;                                                // of the first request that was returned
 };
 
 // Returns a reader of the output of a run, which begins with its last `lines` lines.

@@ -23,6 +23,8 @@ class TimelineReader {
     add_running_command();
     add_applications();
     add_repairs();
+    if (const std::optional<UpdateHold> hold = read(kUpdateRequest).value_or(UpdateRequest()).hold)
+      add({{hold->time_s, "reboot", "", "Updates are held. " + hold->why, "", {hold->who}}});
     add_scaling();
     const Machines machines = read(kMachines).value_or(Machines());
     if (std::ranges::count(machines, 0, &Machine::booted) > 0)

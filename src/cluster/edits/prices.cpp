@@ -33,7 +33,7 @@ constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
 constexpr double kDatabaseDiskMonth = 0.115;
 constexpr double kAlarmMonth = 0.4;           // a custom metric of CloudWatch, and an alarm on it
-constexpr double kOwnMetricAlarmMonth = 0.1;  // an alarm on one of AWS's own metrics
+constexpr double kOwnMetricAlarmMonth = 0.1;  // an alarm on one of AWS's own metrics, or on one that is rarely sent
 constexpr double kMetricRequest = 0.00001;    // etcd's leader sends one each minute
 
 // The hourly price of the size "large" in each family. Other sizes are multiples of it.
@@ -107,7 +107,8 @@ class Calculator {
     if (stack == kApplicationsStack && !values_.texts("alarm_emails").empty())
       return std::ranges::any_of(listed_entries(values_), &ListedEntry::has_database) ? kOwnMetricAlarmMonth : 0;
     if (stack == "alarms" && !values_.texts("alarm_emails").empty())
-      return (values_.text("container_network").empty() ? 4 : 6) * kAlarmMonth + kHours * 60 * kMetricRequest;
+      return (values_.text("container_network").empty() ? 4 : 6) * kAlarmMonth + kOwnMetricAlarmMonth +
+             kHours * 60 * kMetricRequest;
     if (stack != "etcd" && stack != "worker" && stack != "admiral") return 0;
     const double nodes =
         stack == "etcd" ? values_.number("etcd_size", 1) : values_.number(stack + "_size", "desired", 1);

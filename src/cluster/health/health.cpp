@@ -13,6 +13,7 @@
 #include "cluster/health/health_applications.h"
 #include "cluster/health/health_https.h"
 #include "cluster/health/health_nodes.h"
+#include "cluster/health/health_updates.h"
 #include "cluster/health/health_upkeep.h"
 
 namespace terrace::cluster {
@@ -101,6 +102,7 @@ class Judge {
       for (const Group& group : facts_.groups) judge_group(group);
       for (Problem& each : condition_problems(facts_, etcd_works_)) add(std::move(each));
       for (Problem& each : repair_problems(facts_, etcd_works_)) add(std::move(each));
+      for (Problem& each : etcd_works_ ? update_problems(facts_) : std::vector<Problem>()) add(std::move(each));
       if (etcd_works_ && facts_.has(Part::kMachines) && facts_.has(Part::kSwarm)) judge_swarm();
       for (Problem& each : https_problems(facts_)) add(std::move(each));
     }

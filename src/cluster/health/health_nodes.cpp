@@ -64,6 +64,8 @@ constexpr ConditionText kConditionTexts[] = {
      "do not give their tasks their AWS roles", "terrace up applications"},
     {problem_code::kProxy, "node_proxy", Level::kWarning, "has a problem with its proxy",
      "have a problem with their proxies", "terrace ssh {} journalctl -u terraced"},
+    {problem_code::kUpdateStuck, "node_update_stuck", Level::kWarning, "cannot install its update",
+     "cannot install their update", "terrace ssh {} journalctl -u update-engine -u zincati -u ostree-finalize-staged"},
     {problem_code::kRebootPending, "node_reboot_pending", Level::kNotice, "has changes that wait for a reboot",
      "have changes that wait for a reboot", "terrace ssh {} sudo touch /run/reboot-required"},
     {"", "node_problem", Level::kWarning, "reports a problem", "report a problem",

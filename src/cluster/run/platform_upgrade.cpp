@@ -154,12 +154,13 @@ class Upgrade {
     return {};
   }
 
-  // Another minor version of etcd must not reach the members with their next reboot.
+  // Neither another minor version of etcd nor an earlier release must reach the members with their next reboot.
   bool keeps_etcd_version(const std::string& own, const std::string& incoming) {
     const std::string image = node::image_in_environment(own);
     const std::optional<node::EtcdVersion> version = node::version_of_image(image);
     const node::EtcdVersion newest = platform_etcd_version();
-    if (version && !changes_minor_version(image, node::image_in_environment(incoming))) return false;
+    if (version && *version <= newest && !changes_minor_version(image, node::image_in_environment(incoming)))
+      return false;
     if (version && *version < newest)
       notes_.push_back(
           fmt::format("etcd stays at {}. To upgrade it to {}, apply these changes and run \"terrace etcd upgrade\".",

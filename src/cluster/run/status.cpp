@@ -261,4 +261,22 @@ Result<ClusterStatus> read_status(Directory& directory, StacksRun& run) {
   return std::move(reader.status);
 }
 
+Result<ClusterStatus> read_health_alone(Host& host, const Cluster& cluster) {
+  Values values = cluster.values;
+  values.all["container_network"] = lang::Value::string("any");
+  HealthFacts facts =
+      TRY(host.until_signal(read_health_facts(cluster.aws(), values, cluster.bucket_name, HealthDepth::kAll)));
+  facts.wants_https = facts.swarm && !facts.swarm->domain.value_or("").empty();
+  Verdict verdict = judge_health(facts);
+  return ClusterStatus{values.name,
+                       values.region,
+                       cluster.aws().account_id,
+                       rfc3339(cluster.loop.clock().wall()),
+                       std::move(facts),
+                       std::move(verdict),
+                       {},
+                       {},
+                       {}};
+}
+
 }  // namespace terrace::cluster

@@ -40,5 +40,7 @@ struct ClusterStatus {
 
 // Plans the stacks that `run` has selected.
 Result<ClusterStatus> read_status(Directory& directory, StacksRun& run);
+// Leaves out what needs the cluster directory. The cluster must run containers.
+Result<ClusterStatus> read_health_alone(Host& host, const Cluster& cluster);
 
 }  // namespace terrace::cluster

@@ -245,9 +245,10 @@ CheckResult SelftestChecks::healthy() {
   if (auto failure = read_nodes("etcd", nodes)) return *failure;
   const CommandRun check = cluster_.run({"status", "-check"});
   if (check.code != 0 || nodes.empty()) return failed("\"terrace status -check\" finds a problem", check.output);
+  const CommandRun versions = cluster_.run({"updates", "status"});
   return passed(fmt::format("etcd, the worker and the swarm work {} after the first launch",
                             elapsed_text(std::chrono::seconds(now_s() - nodes[0].launched_s))),
-                check.output);
+                check.output + versions.output);
 }
 
 // etcd forms once, and states are locked, only because S3 rejects these writes.

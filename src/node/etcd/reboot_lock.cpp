@@ -5,10 +5,13 @@
 #include <sstream>
 
 #include <fmt/format.h>
+#include <utility>
 #include "base/json_fields.h"
+#include "base/try.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
 #include "node/runtime/warn_once.h"
+#include "records/node_condition.h"
 
 namespace terrace::node {
 
@@ -19,8 +22,9 @@ namespace {
 constexpr Duration kLockLook = std::chrono::seconds(5);
 constexpr Duration kLookSpread = std::chrono::seconds(2);
 constexpr Duration kRebootLimit = std::chrono::minutes(1);
-constexpr Duration kAskedFor = std::chrono::minutes(15);  // Zincati asks every five
-constexpr size_t kHoldersAtOnce = 20;
+constexpr Duration kAskedFor = std::chrono::minutes(15);      // Zincati asks every five
+constexpr Duration kGrantLifetime = std::chrono::minutes(2);  // while somebody is logged in, it asks each minute
+constexpr Duration kLongestAnswer = std::chrono::minutes(10);
 constexpr int kMinutesOfDay = 24 * 60;
 constexpr int kWeek = 7 * kMinutesOfDay;
 constexpr const char* kPrefix = "terrace/reboot/";
@@ -92,8 +96,11 @@ std::optional<RebootWindow> window_of(const Settings& settings) {
 
 std::string to_text(const std::vector<RebootHolder>& holders) {
   Json list = Json::array();
-  for (const RebootHolder& each : holders)
+  for (const RebootHolder& each : holders) {
     list.push_back(Json{{"instance", each.instance}, {"boot", each.boot}, {"since", each.since}});
+    if (!each.update.empty()) list.back()["update"] = each.update;
+    if (!each.failure.empty()) list.back()["failure"] = each.failure;
+  }
   return json_text(Json{{"holders", std::move(list)}});
 }
 
@@ -103,7 +110,8 @@ Result<std::vector<RebootHolder>> parse_reboot_holders(const std::string& text) 
     const Json document = need_object(text);
     if (!document.contains("holders")) throw std::invalid_argument("\"holders\" is missing");
     for (const Json& each : list_at(document, "holders"))
-      holders.push_back({need_text(each, "instance"), need_text(each, "boot"), need_text(each, "since")});
+      holders.push_back({need_text(each, "instance"), need_text(each, "boot"), need_text(each, "since"),
+                         text_at(each, "update"), text_at(each, "failure")});
   } catch (const std::exception& error) {
     return Failure{std::string("the holders of the reboot lock cannot be read: ") + error.what()};
   }
@@ -115,16 +123,20 @@ std::string reboot_key(const std::string& group) {
 }
 
 RebootStep next_reboot_step(const RebootView& view) {
-  const auto mine = std::find_if(view.holders.begin(), view.holders.end(),
-                                 [&](const RebootHolder& each) { return each.instance == view.me; });
+  const auto mine = std::ranges::find(view.holders, view.me, &RebootHolder::instance);
+  const bool is_held = std::ranges::count(view.holders, kHoldEntry, &RebootHolder::instance) > 0;
   if (mine != view.holders.end()) {
-    if (mine->boot != view.boot) return view.well ? RebootStep::kGiveBack : RebootStep::kWait;  // it has rebooted
-    if (!view.wanted || (!view.took_place && !view.in_window)) return RebootStep::kGiveBack;
+    if (mine->boot != view.boot) {  // it has rebooted
+      if (view.well) return RebootStep::kGiveBack;
+      return view.is_overdue && mine->failure.empty() ? RebootStep::kFail : RebootStep::kWait;
+    }
+    if (!view.wanted || (!view.took_place && !view.in_window) || (is_held && !view.is_rebooting))
+      return RebootStep::kGiveBack;
     // Another node may have failed since the place was taken.
     return view.group_well ? RebootStep::kReboot : RebootStep::kWait;
   }
   if (!view.wanted) return RebootStep::kNothing;
-  const bool may = view.in_window && view.group_well && view.holders.size() < view.places;
+  const bool may = !is_held && view.in_window && view.group_well && view.holders.size() < view.places;
   return may ? RebootStep::kTake : RebootStep::kWait;
 }
 
@@ -142,9 +154,24 @@ Task<int> RebootLock::run_tool(std::vector<std::string> arguments) {
   co_return code.ok() ? *code : 127;
 }
 
-bool RebootLock::may_reboot() {
-  asked_ = parts_.loop.clock().monotonic();
-  return granted_;
+bool RebootLock::is_within(const std::optional<Duration>& time, Duration length) const {
+  return time && parts_.loop.clock().monotonic() - *time < length;
+}
+
+Task<bool> RebootLock::may_reboot() {
+  if (!is_kept_) co_return false;
+  const Duration asked = parts_.loop.clock().monotonic();
+  asked_ = asked;
+  ++open_requests_;
+  next_step_->set();
+  answer_.reset();
+  while (!answer_ && is_within(asked, kLongestAnswer)) {
+    const std::shared_ptr<Event> stepped = stepped_;
+    Event& done = *stepped;
+    co_await done;
+  }
+  --open_requests_;
+  co_return answer_.value_or(false);
 }
 
 Task<Status<>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t revision) {
@@ -159,71 +186,16 @@ Task<Status<>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t rev
   co_return Status<>();
 }
 
-Task<Status<>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
-                                       std::function<Task<Result<bool>>(std::string)> is_gone, Log& log) {
-  for (const char* role : {"etcd", "worker", "admiral"}) {
-    const std::string key = reboot_key(role);
-    const Result<std::optional<KeyValue>> found = co_await etcd.get(endpoint, key);
-    if (!found.ok()) co_return Failure{found.error()};
-    if (!*found) continue;
-    const KeyValue& group = **found;
-    const Result<std::vector<RebootHolder>> holders = parse_reboot_holders(group.value);
-    if (!holders.ok()) continue;  // the next node that reboots overwrites it
-    std::vector<RebootHolder> left;
-    size_t asked = 0;
-    for (const RebootHolder& each : *holders) {
-      // Whoever may write to etcd may have put thousands there: the rest waits for the next looks.
-      if (++asked > kHoldersAtOnce) {
-        left.push_back(each);
-        continue;
-      }
-      std::string instance = each.instance;
-      const Result<bool> gone = co_await is_gone(std::move(instance));
-      if (!gone.ok()) co_return Failure{gone.error()};
-      if (*gone) {
-        log.write(LogLevel::kInfo,
-                  fmt::format("{} held a reboot lock in {} and no longer exists", each.instance, group.key));
-      } else {
-        left.push_back(each);
-      }
-    }
-    if (left.size() == holders->size()) continue;
-    // Where somebody else changed it meanwhile, the next look takes the place.
-    const std::string text = to_text(left);
-    const Result<bool> written = co_await etcd.put_if(endpoint, group.key, text, 0, group.mod_revision);
-    if (!written.ok()) co_return Failure{written.error()};
-  }
-  co_return Status<>();
-}
-
-Task<RebootStep> RebootLock::step() {
-  granted_ = false;
-  const std::vector<std::string> endpoints = parts_.endpoints();
-  if (endpoints.empty()) co_return RebootStep::kWait;
-  const std::string endpoint = endpoints.front();
-  const std::string key = reboot_key(group_);
-  const Result<std::optional<KeyValue>> found = co_await parts_.etcd.get(endpoint, key);
-  if (!found.ok()) {
-    problem_ = found.error().message;
-    co_return RebootStep::kWait;
-  }
-  RebootView view;
-  uint64_t revision = 0;
-  if (*found) {
-    // Any node can write the key. A damaged value has no holders, or it would stop all reboots.
-    Result<std::vector<RebootHolder>> holders = parse_reboot_holders((*found)->value);
-    if (holders.ok()) view.holders = std::move(*holders);
-    revision = (*found)->mod_revision;
-  }
-  view.me = instance_;
-  view.boot = boot_identity(parts_.files);
-  view.places = places_;
-  const bool asked = asked_ && parts_.loop.clock().monotonic() - *asked_ < kAskedFor;
-  // Flatcar's update engine creates this file when it has staged an update.
-  const bool own = parts_.files.exists(join_path(root_, "run/reboot-required"));
+Task<RebootView> RebootLock::observe(std::vector<RebootHolder> holders) {
+  RebootView view{instance_, boot_identity(parts_.files), std::move(holders), places_};
+  const SystemUpdates& system = parts_.system;
   view.took_place = took_place_;
-  view.wanted = own || asked;
-  view.well = parts_.well();
+  view.wanted = (system.is_reboot_required() || is_within(asked_, kAskedFor)) && !system.refuses_update();
+  view.is_rebooting = is_within(granted_, kGrantLifetime);
+  view.well = parts_.trouble().empty();
+  if (view.well) troubled_.reset();
+  if (!view.well && !troubled_) troubled_ = parts_.loop.clock().monotonic();
+  view.is_overdue = !view.well && !is_within(troubled_, kRebootTrialTimeout);
   if (window_) {
     const auto now =
         static_cast<std::time_t>(std::chrono::duration_cast<std::chrono::seconds>(parts_.loop.clock().wall()).count());
@@ -232,32 +204,70 @@ Task<RebootStep> RebootLock::step() {
     view.in_window = window_->contains(local);
   }
   if (view.wanted) view.group_well = co_await parts_.group_well();
-  RebootStep step = next_reboot_step(view);
-  if (step == RebootStep::kReboot) {
-    const bool may = co_await parts_.let_go();
-    if (!may) step = RebootStep::kWait;
-  }
-  std::vector<RebootHolder> holders = view.holders;
-  problem_.clear();
-  granted_ = step == RebootStep::kReboot && asked;
+  co_return view;
+}
+
+Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t revision) {
+  std::vector<RebootHolder>& holders = view.holders;
+  const auto mine = std::ranges::find(holders, instance_, &RebootHolder::instance);
+  if (mine == holders.end()) parts_.released();
   if (step == RebootStep::kTake) {
-    holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall())});
-    const Status<> taken = co_await write(std::move(holders), revision);
-    problem_ = taken.ok() ? "" : taken.error().message;
-    took_place_ = taken.ok();
-    if (taken.ok()) parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
-  } else if (step == RebootStep::kReboot && own) {
+    holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall()), parts_.system.versions().update});
+    CO_TRY(co_await write(std::move(holders), revision));
+    took_place_ = true;
+    next_step_->set();
+    parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
+  } else if (step == RebootStep::kReboot) {
+    CO_TRY(parts_.system.note_reboot());
+    if (open_requests_ > 0 || parts_.system.is_reboot_required()) granted_ = parts_.loop.clock().monotonic();
+    if (!parts_.system.is_reboot_required()) co_return Status<>();
     parts_.log.write(LogLevel::kInfo, "rebooting");
     std::vector<std::string> reboot = {"systemctl", "reboot"};
     const int code = co_await run_tool(std::move(reboot));
-    if (code != 0) problem_ = fmt::format("systemctl reboot failed with {}", code);
+    if (code != 0) co_return Failure{fmt::format("systemctl reboot failed with {}", code)};
+  } else if (step == RebootStep::kFail) {
+    mine->failure = one_line(parts_.trouble());
+    parts_.log.write(LogLevel::kError, "this node stops the reboots of all others: " + mine->failure);
+    CO_TRY(co_await write(std::move(holders), revision));
   } else if (step == RebootStep::kGiveBack) {
+    const bool has_rebooted = mine->boot != view.boot;
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
-    const Status<> given = co_await write(std::move(holders), revision);
-    problem_ = given.ok() ? "" : given.error().message;
     took_place_ = false;
-    if (given.ok()) parts_.log.write(LogLevel::kInfo, "the reboot is complete, and the lock is released");
+    CO_TRY(co_await write(std::move(holders), revision));
+    parts_.released();
+    parts_.log.write(LogLevel::kInfo, has_rebooted ? "the reboot is complete, and the lock is released"
+                                                   : "the reboot is cancelled, and the lock is released");
   }
+  co_return Status<>();
+}
+
+Task<RebootStep> RebootLock::step() {
+  const bool has_request = open_requests_ > 0;
+  co_await parts_.system.refresh(is_within(asked_, kAskedFor));
+  const std::vector<std::string> endpoints = parts_.endpoints();
+  const std::string key = reboot_key(group_);
+  Result<std::optional<KeyValue>> found = Failure{"no etcd endpoint is known yet"};
+  if (!endpoints.empty()) found = co_await parts_.etcd.get(endpoints.front(), key);
+  if (!found.ok()) {
+    if (!endpoints.empty()) problem_ = found.error().message;
+    answer_ = false;
+    co_return RebootStep::kWait;
+  }
+  const KeyValue stored = found->value_or(KeyValue());
+  // Any node can write the key. A damaged value has no holders, or it would stop all reboots.
+  std::vector<RebootHolder> holders = parse_reboot_holders(stored.value).value_or({});
+  const RebootView view = co_await observe(std::move(holders));
+  RebootStep step = next_reboot_step(view);
+  const bool has_turn = step == RebootStep::kTake || step == RebootStep::kReboot;
+  if (step == RebootStep::kReboot) {
+    // A drain between two requests of an updater would only keep the tasks away.
+    bool is_drained = false;
+    if (has_request || view.is_rebooting || parts_.system.is_reboot_required()) is_drained = co_await parts_.let_go();
+    if (!is_drained) step = RebootStep::kWait;
+  }
+  const Status<> done = co_await perform(step, view, stored.mod_revision);
+  problem_ = done.ok() ? "" : done.error().message;
+  if (has_request && (!has_turn || !done.ok() || step == RebootStep::kReboot)) answer_ = has_turn && done.ok();
   co_return step;
 }
 
@@ -267,12 +277,17 @@ Task<void> RebootLock::round() {
 
 Task<void> RebootLock::keep() {
   WarnOnce warnings(parts_.log);
+  is_kept_ = true;
   while (true) {
     const Status<> done = co_await catch_exceptions(round());
     if (!done.ok()) problem_ = done.error().message;
     warnings.check("the reboot lock", problem_.empty() ? Status<>() : Failure{problem_});
-    Duration pause = kLockLook + std::chrono::duration_cast<Duration>(kLookSpread * parts_.random.uniform());
-    co_await parts_.loop.sleep(pause);
+    std::exchange(stepped_, std::make_shared<Event>(parts_.loop))->set();
+    const Duration pause = kLockLook + std::chrono::duration_cast<Duration>(kLookSpread * parts_.random.uniform());
+    parts_.loop.spawn(set_after(parts_.loop, pause, next_step_));
+    Event& due = *next_step_;
+    co_await due;
+    next_step_ = std::make_shared<Event>(parts_.loop);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include <ctime>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/random.h"
+#include "node/boot/system_updates.h"
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/settings.h"
 
@@ -32,18 +34,21 @@ struct RebootHolder {
   std::string instance;
   std::string boot;  // boot_identity() of when it was taken
   std::string since;
+  std::string update = {};   // NodeVersions::update
+  std::string failure = {};  // why the node does not work since its reboot
+  bool operator==(const RebootHolder&) const = default;
 };
+// The instance of the entry by which etcd's leader stops all reboots. Older agents take it for a node that reboots.
+inline constexpr const char* kHoldEntry = "hold";
+// How long a node may take to work again after its reboot.
+inline constexpr Duration kRebootTrialTimeout = std::chrono::minutes(5);
+
 std::string to_text(const std::vector<RebootHolder>& holders);
 Result<std::vector<RebootHolder>> parse_reboot_holders(const std::string& text);
 std::string reboot_key(const std::string& group);  // "terrace/reboot/worker"
 
-// Takes the places of every group from holders that will never come back; `is_gone` tells of an instance. The leader's
-// node does it for all.
-Task<Status<>> free_places_of_the_gone(EtcdClient& etcd, std::string endpoint,
-                                       std::function<Task<Result<bool>>(std::string)> is_gone, Log& log);
-
 // What should be done about the lock now.
-enum class RebootStep : uint8_t { kNothing, kWait, kTake, kReboot, kGiveBack };
+enum class RebootStep : uint8_t { kNothing, kWait, kTake, kReboot, kGiveBack, kFail };
 struct RebootView {
   std::string me;
   std::string boot;
@@ -51,9 +56,11 @@ struct RebootView {
   size_t places = 1;
   bool wanted = false;  // something waits for a reboot of this node
   bool in_window = true;
-  bool took_place = true;  // this process wrote its entry; any node can write one
-  bool well = true;        // this node
-  bool group_well = true;  // nothing speaks against one node of the group less
+  bool took_place = true;     // this process wrote its entry; any node can write one
+  bool well = true;           // this node
+  bool group_well = true;     // nothing speaks against one node of the group less
+  bool is_rebooting = false;  // too late for a hold
+  bool is_overdue = false;    // it has not been well for kRebootTrialTimeout
 };
 RebootStep next_reboot_step(const RebootView& view);
 
@@ -69,22 +76,27 @@ class RebootLock {
     EtcdClient& etcd;
     Log& log;
     std::function<std::vector<std::string>()> endpoints;  // where etcd may be asked now
-    std::function<bool()> well;                           // this node
-    std::function<Task<bool>()> group_well;               // whether the group can spare a node now
-    std::function<Task<bool>()> let_go;                   // whether this one, whose turn it is, has nothing left to do
+    SystemUpdates& system;
+    std::function<std::string()> trouble;    // returns why this node is not back from its reboot, or an empty string
+    std::function<Task<bool>()> group_well;  // whether the group can spare a node now
+    std::function<Task<bool>()> let_go;      // whether this one, whose turn it is, has nothing left to do
+    std::function<void()> released = [] {};  // called while this node has no place
   };
   RebootLock(const Parts& parts, std::string root, std::string group, std::string instance, size_t places,
              std::optional<RebootWindow> window);
   Task<void> keep();
   // One look and one step.
   Task<RebootStep> step();
-  // Whether an updater that reboots this node itself may do so now; it has to ask again until it may. From the first
-  // question on this node waits for its turn, for as long as somebody goes on asking.
-  bool may_reboot();
+  // Returns whether an updater that reboots this node itself may do so now. If it is this node's turn, the answer waits
+  // until the node is drained: Zincati waits for half an hour, and would not ask again for five minutes.
+  Task<bool> may_reboot();
   const std::string& problem() const { return problem_; }
 
  private:
   Task<void> round();
+  Task<RebootView> observe(std::vector<RebootHolder> holders);
+  Task<Status<>> perform(RebootStep step, RebootView view, uint64_t revision);
+  bool is_within(const std::optional<Duration>& time, Duration length) const;
   Task<Status<>> write(std::vector<RebootHolder> holders, uint64_t revision);
   Task<int> run_tool(std::vector<std::string> arguments);
 
@@ -95,9 +107,16 @@ class RebootLock {
   size_t places_;
   std::optional<RebootWindow> window_;
   std::string problem_;
-  std::optional<Duration> asked_;  // when an updater asked last
+  // All times are monotonic.
+  std::optional<Duration> asked_;     // when an updater asked last
+  std::optional<Duration> granted_;   // when it was last allowed to reboot, or this node began to
+  std::optional<Duration> troubled_;  // since when the node is not well
+  bool is_kept_ = false;              // keep() runs
+  int open_requests_ = 0;
   bool took_place_ = false;
-  bool granted_ = false;  // by the last step, and by no earlier one
+  std::optional<bool> answer_;  // for the updater, by the last step; nullopt while it should wait
+  std::shared_ptr<Event> next_step_ = std::make_shared<Event>(parts_.loop);  // set to end the pause
+  std::shared_ptr<Event> stepped_ = std::make_shared<Event>(parts_.loop);
 };
 
 }  // namespace terrace::node

@@ -4,6 +4,7 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/try.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -14,6 +15,7 @@ using Words = std::vector<std::string>;
 
 constexpr const char* kLoadedFile = "haproxy.cfg";
 constexpr const char* kCheckedFile = "next.cfg";
+constexpr std::string_view kOfficialImagesInEcr = "public.ecr.aws/docker/library/";
 constexpr Duration kProxyPollInterval = std::chrono::seconds(2);
 constexpr Duration kProxyIdleInterval = std::chrono::seconds(5);  // while HTTPS is off
 constexpr Duration kProxyPauseAfterStep = std::chrono::milliseconds(300);
@@ -40,6 +42,15 @@ Task<void> Proxy::run() {
     if (acted.ok() && *acted) pause = kProxyPauseAfterStep;
     co_await parts_.loop.sleep(pause);
   }
+}
+
+std::optional<std::set<std::string>> Proxy::served_routes() const {
+  if (!knows_routes_) return std::nullopt;
+  std::set<std::string> names;
+  for (const auto& [name, route] : view_.routes.value_or(Routes())) {
+    if (route.redirect.empty() && !route.maintenance) names.insert(name);
+  }
+  return names;
 }
 
 std::string Proxy::problem() const {
@@ -100,7 +111,23 @@ Task<Status<>> Proxy::check_routes(Routes routes) {
   if (!written.ok()) co_return written;
   Words command = haproxy_command({"--rm", "--network=none"}, kCheckedFile);
   command.emplace_back("-c");
+  const Status<> checked = co_await docker(command);
+  if (checked.ok() || !parts_.image.starts_with(kOfficialImagesInEcr)) co_return checked;
+  const Status<> pulled = co_await pull_from_docker_hub();
+  if (!pulled.ok()) co_return checked;
   co_return co_await docker(std::move(command));
+}
+
+// ECR's gallery mirrors Docker's official images, so a new node does not depend on either alone.
+Task<Status<>> Proxy::pull_from_docker_hub() {
+  Words command = {"image", "inspect", "--", parts_.image};
+  const Status<> present = co_await docker(command);
+  if (present.ok()) co_return Failure{"the node has the image"};
+  const std::string original = "docker.io/library/" + parts_.image.substr(kOfficialImagesInEcr.size());
+  command = {"pull", "--quiet", "--", original};
+  CO_TRY(co_await docker(command));
+  command = {"tag", "--", original, parts_.image};
+  co_return co_await docker(command);
 }
 
 Task<Status<>> Proxy::observe() {

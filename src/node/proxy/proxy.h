@@ -40,7 +40,10 @@ class Proxy {
   Task<void> run();
   // Sets whether this node is about to terminate or reboot.
   void set_leaving(bool is_leaving) { view_.is_leaving = is_leaving; }
+  void set_held_back(bool is_held_back) { view_.is_held_back = is_held_back; }
 
+  // Returns the names of the routes whose requests go to tasks, or nullopt until the routes were read.
+  std::optional<std::set<std::string>> served_routes() const;
   bool is_on() const { return view_.routes.has_value(); }
   bool is_running() const { return view_.is_running; }
   // Returns whether another worker may leave: see is_in_service() in proxy_step.h.
@@ -57,6 +60,7 @@ class Proxy {
   Task<Result<bool>> pass();
   Task<Status<>> read_routes();
   Task<Status<>> check_routes(Routes routes);
+  Task<Status<>> pull_from_docker_hub();
   Task<Status<>> observe();
   Task<HttpResult> ask(const std::string& path);
   Task<Status<>> perform(ProxyStep step);

@@ -26,6 +26,7 @@ ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view)
 // node from the others.
 bool may_be_ready(const ProxyPolicy& policy, const ProxyView& view, const std::set<std::string>& wanted) {
   const auto has_joined = [&](const std::string& each) { return view.networks.contains(each); };
+  if (!view.has_served && view.is_held_back) return false;
   if (!view.has_served && view.unchanged < policy.join_timeout)
     return std::ranges::all_of(wanted, has_joined) && !view.lacks_servers;
   return wanted.empty() || std::ranges::any_of(wanted, has_joined);

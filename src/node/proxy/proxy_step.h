@@ -46,6 +46,7 @@ struct ProxyView {
   std::set<std::string> failed_networks;  // that it could not join a moment ago
   std::optional<ProxyHealth> health;      // nullopt without a response
   bool lacks_servers = false;             // for one of its hosts
+  bool is_held_back = false;              // the node has not yet shown that it serves again after a reboot
   bool has_served = false;                // a proxy has been ready since Docker last failed to respond
   Duration unchanged{0};                  // since the health check last changed between ready, not ready and silent
   std::optional<ProxyReload> reload;      // the last one

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <exception>
+#include <memory>
 #include <string>
 
 #include "base/log.h"
+#include "base/loop.h"
 #include "base/result.h"
 #include "base/task.h"
 
@@ -39,6 +41,12 @@ inline Task<Status<>> catch_exceptions(Task<void> work) {
 inline Task<void> log_exceptions(Log& log, Task<void> work) {
   const Status<> done = co_await catch_exceptions(std::move(work));
   if (!done.ok()) log.write(LogLevel::kError, done.error().message);
+}
+
+// Sets the event after a delay. A loop that waits for it can be woken earlier.
+inline Task<void> set_after(Loop& loop, Duration delay, std::shared_ptr<Event> event) {
+  co_await loop.sleep(delay);
+  event->set();
 }
 
 }  // namespace terrace::node

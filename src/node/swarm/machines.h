@@ -47,6 +47,7 @@ class Registration {
   Task<Status<>> report(SwarmStatus status);
   // The next renewal writes it.
   void set_condition(NodeCondition condition) { me_.condition = std::move(condition); }
+  void set_versions(NodeVersions versions) { me_.versions = std::move(versions); }
 
  private:
   Task<Status<>> renew(std::string endpoint);

@@ -15,11 +15,6 @@ constexpr Duration kPauseAfterStep = std::chrono::milliseconds(200);
 constexpr Duration kAbsencePollInterval = std::chrono::seconds(5);
 constexpr int kMaxErrorsOfAPass = 3;  // each can take ten seconds, if Docker has lost its leader
 
-Task<void> set_after(Loop& loop, Duration delay, std::shared_ptr<Event> event) {
-  co_await loop.sleep(delay);
-  event->set();
-}
-
 }  // namespace
 
 SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address)

@@ -8,12 +8,14 @@ import cluster
 import world
 
 HEALTHY = {"Quorum": 1, "DiskPercent": 85, "CertificatesDue": 0, "BackupAgeMinutes": 150, "Failures": 0, "Degraded": 0}
+HEALTHY["FailedUpdates"] = 0
 # By alarm: the first value that is too much, and for how many minutes.
 FAULTS = {
     "quorum": ("Quorum", 0, 5),
     "disk": ("DiskPercent", 90, 10),
     "certificates": ("CertificatesDue", 1, 1),
     "backup": ("BackupAgeMinutes", 151, 1),
+    "updates": ("FailedUpdates", 1, 1),
     "failures": ("Failures", 1, 1),
     "degraded": ("Degraded", 1, 10),
 }

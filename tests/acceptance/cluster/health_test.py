@@ -6,9 +6,12 @@ import json
 import re
 import signal
 import unittest
+import urllib.request
+from collections.abc import Callable
 
 import cluster
 import world
+from polling import until
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 DENIED = (403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>")
@@ -130,6 +133,49 @@ class Health(unittest.TestCase):
             json.loads(self.terrace("machines", "-json"))["problems"],
             [{"id": self.etcd[0], "code": "disk_missing", "message": message}],
         )
+
+    def edit(self, key: str, change: Callable[[dict], object]) -> None:
+        document = json.load(self.s3.get_object(Bucket=BUCKET, Key=f"etcd/{key}.json")["Body"])
+        change(document)
+        self.put(key, document)
+
+    def test_versions_that_are_bad_or_not_the_pinned_one(self) -> None:
+        good = {"os": "flatcar", "release": "4757.2.4", "docker": "28.4.0"}
+        for versions, codes in (
+            ({}, []),
+            ({"docker": "28.2.2"}, ["version_bad"]),
+            ({"os": "fedora-coreos", "release": "42.20250410.3.1"}, ["version_bad"]),
+            ({"update": "4757.2.1"}, ["update_bad"]),
+            ({"update": "4757.2.10", "pinned": "4757.2.4"}, []),
+            ({"pinned": "4593.2.5"}, ["version_not_pinned"]),
+        ):
+            self.report()
+            self.edit("machines", lambda registry, own=good | versions: registry["machines"][-1].update(versions=own))
+            status = json.loads(self.terrace("status", "-json"))
+            self.assertEqual([each["code"] for each in status["health"]["problems"]], codes)
+            self.assertEqual(status["groups"][-1]["nodes"][0]["versions"], good | versions)
+        self.assertRegex(self.terrace("machines"), r"worker +flatcar 4757.2.4 \(pinned\) +28.4.0 +-\n")
+
+    def test_a_hold_that_no_leader_confirms_is_an_error(self) -> None:
+        self.addCleanup(self.s3.delete_object, Bucket=BUCKET, Key="etcd/updates.json")
+        self.report()
+        for verb in "status", "hold", "resume":
+            self.assertIn("older agent", self.terrace("updates", verb, expect=1))
+        self.edit("status", lambda report: report.update(updates={"request": "an earlier one"}))
+        self.assertIn("not confirmed", self.terrace("updates", "hold", "-timeout=1s", expect=1))
+        self.assertIn("Updates are held", self.terrace("events"))
+
+    def test_the_dashboard_needs_no_directory(self) -> None:
+        self.report(applications=({"name": "shop", "state": "running", "services": []},))
+        elsewhere = world.Terrace("/", self.terrace.environment | {"AWS_REGION": world.REGION})
+        self.assertIn("has no cluster", elsewhere("dashboard", "-cluster=other", expect=1))
+        with elsewhere.start("dashboard", "-json", "-cluster=harbor") as process:
+            try:
+                url = json.loads(process.stdout.readline())["url"]
+                until("the page has the application", lambda: b"shop" in urllib.request.urlopen(url).read())
+            finally:
+                process.send_signal(signal.SIGINT)
+        self.assertEqual(process.returncode, 0)
 
     def test_auto_repair_is_paused_and_resumed(self) -> None:
         self.report()

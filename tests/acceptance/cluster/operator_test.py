@@ -377,7 +377,7 @@ class LockTest(Operator):
         "apps deploy": ["apps/registry"], "apps rollback": ["registry"], "apps scale": ["registry", "registry=2"], "apps remove": ["registry"],
         "apps secret": ["set", "registry", "TOKEN"], "apps login": ["docker.io", "ada"], "apps logout": ["docker.io"],
         "alarms test": [], "apps run": ["registry", "registry"], "database restore": [], "database adopt": [],
-        "apps restart": ["registry"], "apps maintenance": ["registry", "on"],
+        "updates hold": [], "updates resume": [], "apps restart": ["registry"], "apps maintenance": ["registry", "on"],
         "apps backup": ["registry"], "apps restore": ["registry"], "apps volumes": ["delete", "registry_data"],
     }
     KEEPING = {
@@ -386,7 +386,7 @@ class LockTest(Operator):
         "backend show", "certs show", "cloudtrail show", "config show", "config diff", "etcd status", "etcd members", "etcd snapshots", "etcd backup", "keys exists",
         "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs", "apps check",
         "autorepair status", "selftest", "keys fetch", "certs fetch", "apps exec", "alarms list", "apps backups",
-        "apps top", "apps history", "events",
+        "apps top", "apps history", "events", "updates status",
     }
 
     def commands(self):

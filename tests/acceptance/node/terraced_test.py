@@ -240,8 +240,10 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
             return worker.page("/v1/pre-reboot", "POST", body, headers)
 
         self.assertEqual(may_reboot({})[0], 400)
+        local.put("terrace/reboot/worker", json.dumps({"holders": [{"instance": min(self.nodes), "boot": "", "since": ""}]}))
         status, said = may_reboot()
         self.assertEqual((status, json.loads(said)["kind"]), (503, "not_yet"))
+        local.put("terrace/reboot/worker", json.dumps({"holders": []}))
 
         # Whichever member is away, the endpoint goes to another.
         for node in self.nodes.values():

@@ -107,13 +107,21 @@ TEST(RebootStep, IsGivenBackAfterTheRebootWhenTheNodeIsWell) {
   EXPECT_EQ(next_reboot_step(seen), RebootStep::kGiveBack);
 }
 
+TEST(RebootStep, AHoldStopsAllThatHaveNotBegun) {
+  RebootView seen = view();
+  seen.places = 5;
+  seen.holders = {{kHoldEntry, "", ""}};
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kWait);
+  seen.holders.push_back({"i-1", "first", ""});
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kGiveBack);
+  seen.is_rebooting = true;
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kReboot);
+}
+
 // A member of etcd on a disk of its own, which something wants to reboot.
 class RebootLockTest : public testing::Test {
  protected:
-  RebootLockTest() {
-    EXPECT_NE(mkdtemp(root_.data()), nullptr);
-    EXPECT_TRUE(files_.make_directories(root_ + "/run", 0755).ok());
-  }
+  RebootLockTest() { EXPECT_TRUE(files_.make_directories(root_ + "/run", 0755).ok()); }
   ~RebootLockTest() override { std::filesystem::remove_all(root_); }
 
   // etcd's next answer: the places of a group, with one holder.
@@ -129,16 +137,33 @@ class RebootLockTest : public testing::Test {
                                   etcd_,
                                   log_,
                                   [] { return std::vector{kEndpoint}; },
-                                  [] { return true; },
+                                  system_,
+                                  [this] { return trouble_; },
                                   [this] { return is_group_well(); },
                                   [this] { return is_empty(); }};
     return RebootLock(parts, root_, "etcd", "i-1", places, std::nullopt);
   }
   Task<bool> is_group_well() { co_return group_well_; }
-  Task<bool> is_empty() { co_return empty_; }
+  Task<bool> is_empty() {
+    ++drains_;
+    co_return empty_;
+  }
+  // etcd has this node's entry from now on.
+  void hold_place(const std::string& boot) {
+    const std::string text = to_text(std::vector<RebootHolder>{{"i-1", boot, "2026-01-01T00:00:00Z"}});
+    network_.otherwise([text](const HttpRequest&) {
+      return HttpResponse{
+          200, {}, fmt::format(R"({{"succeeded":true,"kvs":[{{"value":"{}"}}]}})", base64_encode(text))};
+    });
+  }
+  Task<void> wait(Duration length) { co_await loop_.sleep(length); }
+  Task<void> drain_after(Duration length) {
+    co_await loop_.sleep(length);
+    empty_ = true;
+  }
 
   inline static const std::string kEndpoint = "10.0.0.1:2379";
-  std::string root_ = testing::TempDir() + "reboot-XXXXXX";
+  std::string root_ = mkdtemp((testing::TempDir() + "reboot-XXXXXX").data());
   SystemFileSystem files_;
   VirtualClock clock_;
   VirtualWaiter waiter_{clock_};
@@ -147,6 +172,9 @@ class RebootLockTest : public testing::Test {
   Journal log_{clock_, "test"};
   test::ScriptedNetwork network_;
   EtcdClient etcd_{network_, {"ca.pem", "node.pem", "node.key"}};
+  SystemUpdates system_{loop_, files_, root_};
+  std::string trouble_;
+  int drains_ = 0;
   bool group_well_ = true;
   bool empty_ = true;  // of tasks
 };
@@ -163,62 +191,50 @@ TEST_F(RebootLockTest, AsksWhetherTheGroupCanSpareAnotherNode) {
 }
 
 TEST_F(RebootLockTest, AnUpdaterMayRebootOnlyWhileTheOthersServe) {
-  const RebootHolder me{"i-1", boot_identity(files_), "2026-01-01T00:00:00Z"};
   RebootLock lock = this->lock(1);
-  EXPECT_FALSE(lock.may_reboot()) << "nobody has looked yet";
-  answer_with_holder("etcd", me);
-  loop_.run(lock.step());
-  EXPECT_TRUE(lock.may_reboot());
-  answer_with_holder("etcd", me);
+  EXPECT_FALSE(loop_.run(lock.may_reboot())) << "nobody looks yet";
+  hold_place(boot_identity(files_));
+  loop_.spawn(lock.keep());
+  loop_.run(wait(std::chrono::seconds(1)));
+  EXPECT_TRUE(loop_.run(lock.may_reboot()));
   group_well_ = false;
-  loop_.run(lock.step());
-  EXPECT_FALSE(lock.may_reboot()) << "another member has failed since the place was taken";
+  EXPECT_FALSE(loop_.run(lock.may_reboot())) << "another member has failed since the place was taken";
   group_well_ = true;
-  answer_with_holder("etcd", me);
-  loop_.run(lock.step());
-  EXPECT_TRUE(lock.may_reboot());
-  loop_.run(lock.step());
-  EXPECT_FALSE(lock.may_reboot()) << "etcd does not answer any more";
+  EXPECT_TRUE(loop_.run(lock.may_reboot()));
+  network_.otherwise(nullptr);
+  EXPECT_FALSE(loop_.run(lock.may_reboot())) << "etcd does not answer any more";
+  loop_.drop_tasks();
 }
 
-TEST_F(RebootLockTest, TasksGoElsewhereBeforeAReboot) {
+TEST_F(RebootLockTest, AnUpdaterGetsItsAnswerWhenTheDrainEnds) {
   RebootLock lock = this->lock(1);
-  (void)lock.may_reboot();
-  const RebootHolder me{"i-1", boot_identity(files_), "2026-01-01T00:00:00Z"};
-  answer_with_holder("etcd", me);
-  empty_ = false;
+  hold_place(boot_identity(files_));
+  loop_.spawn(lock.keep());
+  loop_.run(wait(std::chrono::seconds(1)));
+  group_well_ = empty_ = false;
+  EXPECT_FALSE(loop_.run(lock.may_reboot()));
+  group_well_ = true;
+  loop_.run(wait(std::chrono::minutes(5)));
+  EXPECT_EQ(drains_, 0) << "no drain between two requests";
+  loop_.spawn(drain_after(std::chrono::seconds(90)));
+  const Duration asked = clock_.monotonic();
+  EXPECT_TRUE(loop_.run(lock.may_reboot()));
+  EXPECT_TRUE(empty_);
+  EXPECT_LT(clock_.monotonic() - asked, std::chrono::seconds(100));
+  loop_.drop_tasks();
+}
+
+TEST_F(RebootLockTest, ANodeThatDoesNotWorkAgainSaysWhy) {
+  RebootLock lock = this->lock(1);
+  hold_place("an earlier boot");
+  trouble_ = "It has no network";
   EXPECT_EQ(loop_.run(lock.step()), RebootStep::kWait);
-  EXPECT_FALSE(lock.may_reboot());
-  answer_with_holder("etcd", me);
-  empty_ = true;
-  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kReboot);
-  EXPECT_TRUE(lock.may_reboot());
-}
-
-Task<Result<bool>> is_second_gone(std::string instance) {
-  co_return instance == "i-2";
-}
-
-TEST_F(RebootLockTest, PlacesOfTheGoneAreFreedInEveryGroup) {
-  const auto free_places = [this] {
-    return loop_.run(free_places_of_the_gone(etcd_, kEndpoint, is_second_gone, log_)).ok();
-  };
-  const auto answer_for_all_roles = [this](const std::string& admiral) {
-    network_.answer(200, "{}");
-    network_.answer(200, "{}");
-    answer_with_holder("admiral", {admiral, "first", "2026-01-01T00:00:00Z"});
-  };
-  answer_for_all_roles("i-2");
-  network_.answer(200, R"({"succeeded":true})");
-  EXPECT_TRUE(free_places());
-  EXPECT_THAT(network_.requests().at(1).body, HasSubstr(base64_encode(reboot_key("worker"))));
-  const std::string& change = network_.requests().at(3).body;
-  EXPECT_THAT(change, HasSubstr(base64_encode(reboot_key("admiral"))));
-  EXPECT_THAT(change, HasSubstr(base64_encode(to_text(std::vector<RebootHolder>{}))));
-  EXPECT_THAT(change, HasSubstr(R"("mod_revision":"7")"));
-  answer_for_all_roles("i-3");
-  EXPECT_TRUE(free_places());
-  EXPECT_EQ(network_.requests().size(), 7U) << "who is there keeps its place";
+  loop_.run(wait(kRebootTrialTimeout));
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kFail);
+  const RebootHolder failed{"i-1", "an earlier boot", "2026-01-01T00:00:00Z", "", trouble_};
+  EXPECT_THAT(network_.requests().back().body, HasSubstr(base64_encode(to_text(std::vector{failed}))));
+  trouble_.clear();
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
 }
 
 TEST_F(RebootLockTest, OverwritesADamagedValue) {

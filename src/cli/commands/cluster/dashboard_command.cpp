@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/json_fields.h"
 #include "cli/commands/cluster/status_page.h"
 #include "cli/commands/cluster/status_report.h"
 #include "cli/commands/commands.h"
@@ -31,20 +32,23 @@ bool is_for_this_machine(const node::PageRequest& request) {
 
 class Dashboard {
  public:
-  Dashboard(Context& context, Arguments stacks)
+  // `name` is that of -cluster, or empty.
+  Dashboard(Context& context, Arguments stacks, std::string name)
       : context_(context),
         signals_(context),
         stacks_(std::move(stacks)),
+        name_(std::move(name)),
         path_("/" + context.random.uuid() + "/"),
         server_(context.loop, context.network, [this](const node::PageRequest& request) { return respond(request); }) {}
 
-  int run(int port) {
+  int run(int port, bool json) {
     if (!listen(port)) return 1;
     page_ = page_text("Status", "Reading the cluster...", "", PageKind::kLive);
-    context_.print(fmt::format(
-        "The dashboard is at:\n  {}\n\nIt shows the cluster to everybody who has this address, on this machine only. "
-        "Press Ctrl-C to stop.\n",
-        address_));
+    context_.print(json ? json_text({{"url", address_}}) + "\n"
+                        : fmt::format("The dashboard is at:\n  {}\n\nIt shows the cluster to everybody who has this "
+                                      "address, on this machine only. "
+                                      "Press Ctrl-C to stop.\n",
+                                      address_));
     while (!signals_.interrupt.requested) {
       is_requested_ = false;
       poll();
@@ -86,7 +90,8 @@ class Dashboard {
     Context quiet{terminal,        context_.environment, context_.clock,   context_.files,
                   context_.random, context_.loop,        context_.network, context_.log};
     quiet.signals = &signals_;
-    std::optional<ClusterStatus> status = read_status(quiet, stacks_);
+    std::optional<ClusterStatus> status =
+        name_.empty() ? read_status(quiet, stacks_) : read_status_by_name(quiet, name_);
     if (signals_.interrupt.requested) return;
     if (status) {
       page_ = status_page(context_, *status, PageKind::kLive);
@@ -117,6 +122,7 @@ class Dashboard {
   Context& context_;
   Signals signals_;
   Arguments stacks_;
+  std::string name_;
   std::string path_;  // random, so it also serves as the access token
   std::string address_;
   std::string page_;
@@ -136,13 +142,26 @@ int dashboard_command(Context& context, const Arguments& arguments) {
               "applications, nodes, stacks, costs and certificates. The page updates itself while it is open. Makes no "
               "changes.");
   flags.integer("port", &port, "N", "The port on 127.0.0.1. Defaults to a free one.");
+  bool json = false;
+  flags.boolean("json", &json, "Print the address as JSON.");
+  std::string name;
+  flags.text("cluster", &name, "NAME",
+             "Show a cluster with applications without its directory, and so without stacks, costs and certificates. "
+             "The region and the credentials are found as the AWS CLI finds them.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (port < 0 || port > 65535)
     return context.fail("Invalid value for -port", "-port must be a number between 1 and 65535.");
-  if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
-  warn_of_overridden_values(context);
-  return Dashboard(context, rest).run(port);
+  if (name.empty()) {
+    if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
+    warn_of_overridden_values(context);
+  } else if (!rest.empty()) {
+    return context.fail("Stacks cannot be shown with -cluster",
+                        "Leave them out, or run this in the cluster directory.");
+  } else if (!read_status_by_name(context, name)) {
+    return 1;
+  }
+  return Dashboard(context, rest, name).run(port, json);
 }
 
 }  // namespace terrace::cli

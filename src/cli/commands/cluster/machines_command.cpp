@@ -8,6 +8,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/views/table.h"
+#include "cli/views/versions_view.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/may_change.h"
 
@@ -62,10 +63,11 @@ std::optional<Conditions> conditions_of(Context& context, ClusterAccess& access,
 
 int machines_command(Context& context, const Arguments& arguments) {
   bool json = false;
-  Flags flags("machines [options]",
-              "Lists the machines registered in etcd with their metadata, as last reported by the leader, and the "
-              "problems that nodes report. Before the first one is registered, lists the instances of the node groups "
-              "instead.");
+  Flags flags(
+      "machines [options]",
+      "Lists the machines registered in etcd with their metadata and versions, as last reported by the leader, and the "
+      "problems that nodes report. Before the first one is registered, lists the instances of the node groups "
+      "instead.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
   ClusterAccess access(context);
@@ -87,8 +89,10 @@ int machines_command(Context& context, const Arguments& arguments) {
   if (!conditions) return 1;
   if (json) {
     Json list = Json::array();
-    for (const Machine& machine : machines)
+    for (const Machine& machine : machines) {
       list.push_back({{"id", machine.id}, {"address", machine.address}, {"metadata", machine.metadata}});
+      if (machine.versions != NodeVersions()) list.back()["versions"] = json_of(machine.versions);
+    }
     Json whole = {{"source", registry->value ? "etcd" : "groups"}, {"machines", std::move(list)}};
     for (const auto& [id, condition] : *conditions) {
       for (const NodeProblem& each : condition.problems)
@@ -108,6 +112,7 @@ int machines_command(Context& context, const Arguments& arguments) {
   std::vector<std::vector<std::string>> rows = {{"MACHINE", "IP", "METADATA"}};
   for (const Machine& machine : machines) rows.push_back({machine.id, machine.address, metadata_text(machine)});
   context.print(table_text(rows, context.terminal.color()));
+  if (registry->value) context.print("\n" + versions_table(machines, context.terminal.color()));
   rows = {{"MACHINE", "PROBLEM", "MESSAGE"}};
   for (const auto& [id, condition] : *conditions) {
     for (const NodeProblem& each : condition.problems) rows.push_back({id, each.code, each.message});

@@ -15,6 +15,7 @@
 #include "cli/run/cluster/nodes.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
+#include "cli/views/versions_view.h"
 
 namespace terrace::cli {
 
@@ -85,6 +86,7 @@ void print_text(const Context& context, const ClusterStatus& status) {
     if (!stack.drifted.empty() || !stack.errors.empty()) context.print("\n");
   }
   print_groups(context, status);
+  if (!status.facts.machines.empty()) context.print("\n" + versions_summary(status.facts.machines, color));
 }
 
 void add_directory_json(const cluster::HealthFacts& facts, Json& json) {
@@ -131,6 +133,10 @@ void print_json(const Context& context, const ClusterStatus& status) {
     json["stacks"].push_back(std::move(stack));
   }
   add_directory_json(status.facts, json);
+  std::map<std::string, Json> versions;  // by instance
+  for (const Machine& each : status.facts.machines) {
+    if (each.versions != NodeVersions()) versions[each.id] = json_of(each.versions);
+  }
   json["groups"] = Json::array();
   for (const cluster::Group& group : status.facts.groups) {
     Json one = {{"name", group.name},         {"role", group.role},
@@ -145,7 +151,10 @@ void print_json(const Context& context, const ClusterStatus& status) {
       one["configuration"] = {{"version", config->second.version}, {"modified", config->second.modified}};
     one["outdated"] = config == status.configs.end() ? std::vector<std::string>() : config->second.outdated;
     one["nodes"] = Json::array();
-    for (const cluster::Node& node : group.nodes) one["nodes"].push_back(node_json(node));
+    for (const cluster::Node& node : group.nodes) {
+      one["nodes"].push_back(node_json(node));
+      if (versions.contains(node.id)) one["nodes"].back()["versions"] = versions.at(node.id);
+    }
     json["groups"].push_back(std::move(one));
   }
   json["certificates"] = Json::array();

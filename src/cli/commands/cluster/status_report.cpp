@@ -5,6 +5,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "cli/run/stacks/cluster_run.h"
+#include "cluster/apps/apps.h"
 
 namespace terrace::cli {
 
@@ -80,6 +81,14 @@ std::optional<ClusterStatus> read_status(Context& context, const Arguments& name
   ClusterRun run(context, access, flags);
   if (!run.find(names, false)) return std::nullopt;
   Result<ClusterStatus> status = cluster::read_status(access, run);
+  return context.check(status) ? std::optional(std::move(*status)) : std::nullopt;
+}
+
+std::optional<ClusterStatus> read_status_by_name(Context& context, const std::string& name) {
+  ClusterAccess access(context);
+  const Result<cluster::Apps> apps = cluster::Apps::open(access, name, false);
+  if (!context.check(apps)) return std::nullopt;
+  Result<ClusterStatus> status = cluster::read_health_alone(access, apps->cluster);
   return context.check(status) ? std::optional(std::move(*status)) : std::nullopt;
 }
 

@@ -24,5 +24,7 @@ std::string image_text(const cluster::HealthFacts& facts, const std::string& id,
 
 // Reads the status with the named stacks, or with all. Prints the error and returns nullopt on failure.
 std::optional<ClusterStatus> read_status(Context& context, const Arguments& names);
+// The same without a cluster directory: only the health.
+std::optional<ClusterStatus> read_status_by_name(Context& context, const std::string& name);
 
 }  // namespace terrace::cli

@@ -1,0 +1,18 @@
+// The part of the verdict on the nodes' operating system: held and failed updates, and versions that are known to be
+// bad.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/health/health.h"
+
+namespace terrace::cluster {
+
+// Needs recent reports of etcd's leader.
+std::vector<Problem> update_problems(const HealthFacts& facts);
+
+// Returns "flatcar 4757.2.4", or "unknown".
+std::string system_text(const NodeVersions& versions);
+
+}  // namespace terrace::cluster

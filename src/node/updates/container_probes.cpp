@@ -1,0 +1,147 @@
+#include "node/updates/container_probes.h"
+
+#include <fmt/format.h>
+#include <csignal>
+
+#include "base/architecture.h"
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "base/network_namespace.h"
+#include "base/stream.h"
+#include "base/try.h"
+#include "compose/https_label.h"
+#include "node/apps/tasks/worker_report.h"
+#include "node/proxy/haproxy_config.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kProbeImage = "terrace-probe";
+constexpr const char* kServiceNameLabel = "com.docker.swarm.service.name";
+constexpr int kDiscardPort = 9;
+constexpr size_t kPeersTried = 3;
+constexpr Duration kProbeTimeout = std::chrono::seconds(3);
+constexpr Duration kProbeRequestTimeout = std::chrono::seconds(10);
+constexpr Duration kProbeCommandTimeout = std::chrono::minutes(2);
+
+// Returns the addresses that other nodes have in an inspected network, one for each node.
+std::map<std::string, std::string> peers_in(const Json& network, const std::string& own_address) {
+  std::map<std::string, std::string> peers;
+  for (const Json& service : object_at(network, "Services")) {
+    for (const Json& task : list_at(service, "Tasks")) {
+      const std::string node = text_at(object_at(task, "Info"), "Host IP");
+      if (!node.empty() && node != own_address && peers.size() < kPeersTried)
+        peers.emplace(node, text_at(task, "EndpointIP"));
+    }
+  }
+  return peers;
+}
+
+}  // namespace
+
+// The agent's archive is a whole root file system, so no registry is needed.
+Task<Status<>> DockerProbes::start_container() {
+  const char* loader =
+      kOwnArchitecture == Architecture::kArm64 ? "/lib/ld-linux-aarch64.so.1" : "/lib/ld-linux-x86-64.so.2";
+  std::vector<std::string> command = {"import", join_path(root_, "opt/terrace/terraced.tar.gz"), kProbeImage};
+  Result<std::string, DockerError> ran = co_await docker_.run(command, kProbeCommandTimeout);
+  command = {"run", "--rm", kProbeImage, loader, "--library-path", "/lib", "/bin/terraced", "-help"};
+  if (ran.ok()) ran = co_await docker_.run(command, kProbeCommandTimeout);
+  command = {"rmi", kProbeImage};
+  (void)co_await docker_.run(command, kProbeCommandTimeout);
+  if (!ran.ok()) co_return Failure{"It cannot run a container: " + ran.error().last_line()};
+  co_return Status<>();
+}
+
+// Returns the name of a network namespace of this node in the network, or an empty string.
+Task<std::string> DockerProbes::sandbox_in(Json network) {
+  if (flag_at(network, "Ingress")) co_return "ingress_sbox";
+  std::vector<std::string> paths;
+  for (const auto& [id, endpoint] : object_at(network, "Containers").items())
+    paths.push_back("/containers/" + id + "/json");
+  for (const std::string& path : paths) {
+    const DockerEngine::Response container = co_await docker_.get(path);  // fails for Docker's own endpoints
+    const std::string key = container.ok() ? text_at(object_at(*container, "NetworkSettings"), "SandboxKey") : "";
+    if (!key.empty()) co_return key.substr(key.rfind('/') + 1);
+  }
+  co_return "";
+}
+
+Task<Status<>> DockerProbes::try_network(std::string id) {
+  const std::string path = "/networks/" + id + "?verbose=true";
+  const DockerEngine::Response network = co_await docker_.get(path);
+  if (!network.ok()) co_return Failure{"Docker does not describe its networks: " + network.error().message};
+  const std::map<std::string, std::string> peers = peers_in(*network, address_);
+  if (peers.empty() && flag_at(*network, "Ingress")) co_return Failure{"Its Docker has not heard of any other node"};
+  const std::string sandbox = co_await sandbox_in(*network);
+  if (peers.empty() || sandbox.empty()) co_return Status<>();
+  for (const auto& peer : peers) {
+    int socket = -1;
+    CO_TRY(inside_network(join_path(root_, "run/docker/netns/" + sandbox), [&] { socket = new_socket(); }));
+    const SocketAddress to{peer.second, kDiscardPort};
+    const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, socket, to, kProbeTimeout);
+    // A refusal, too, has come from the other node.
+    if (stream.ok() || stream.error().code == Error::kRefused) co_return Status<>();
+  }
+  co_return Failure{"Its containers reach no other node in the network " + text_at(*network, "Name")};
+}
+
+Task<Status<>> DockerProbes::reach_other_nodes() {
+  std::string ingress = "ingress";  // the one network that every node joins
+  CO_TRY(co_await try_network(std::move(ingress)));
+  const std::string path = docker_path("/networks", {{"driver", {"overlay"}}});
+  const DockerEngine::Response networks = co_await docker_.get(path);
+  if (!networks.ok()) co_return Failure{"Docker does not list its networks: " + networks.error().message};
+  for (const Json& each : *networks) {
+    std::string id = text_at(each, "Id");
+    if (!flag_at(each, "Ingress")) CO_TRY(co_await try_network(std::move(id)));
+  }
+  co_return Status<>();
+}
+
+Task<Status<>> DockerProbes::request(std::string route) {
+  const std::string host = compose::host_part(route);
+  HttpRequest request;
+  request.method = "HEAD";
+  request.url = fmt::format("http://{}:{}{}/", address_, kProxyPort, route.substr(host.size()));
+  request.headers.emplace_back("Host", host);
+  request.timeout = kProbeRequestTimeout;
+  request.use_proxy = false;
+  const HttpResult response = co_await network_.send(std::move(request));
+  if (!response.ok()) co_return Failure{"Its proxy does not answer for " + route};
+  // Any other status is the application's.
+  if (response->status >= 502 && response->status <= 504)
+    co_return Failure{fmt::format("Its proxy answers {} for {}", response->status, route)};
+  co_return Status<>();
+}
+
+Task<Result<std::map<std::string, std::string>>> DockerProbes::services(int64_t since_s) {
+  std::string path = docker_path("/containers/json", {{"label", {kServiceNameLabel}}}) + "&all=1";
+  const DockerEngine::Response containers = co_await docker_.get(path);
+  if (!containers.ok()) co_return Failure{"Docker does not list its tasks: " + containers.error().message};
+  std::map<std::string, std::string> faults;
+  std::set<std::string> seen;
+  for (const Json& each : *containers) {  // the newest first
+    const std::string service = text_at(object_at(each, "Labels"), kServiceNameLabel);
+    if (static_cast<int64_t>(number_at(each, "Created")) < since_s || !seen.insert(service).second) continue;
+    path = "/containers/" + text_at(each, "Id") + "/json";
+    const DockerEngine::Response container = co_await docker_.get(path);
+    if (!container.ok()) continue;  // Docker has just removed it
+    const Json& state = object_at(*container, "State");
+    const std::string health = text_at(object_at(state, "Health"), "Status");
+    const uint64_t code = number_at(state, "ExitCode");
+    if (flag_at(state, "Running")) {
+      faults[service] = health.empty() || health == "healthy" ? "" : "it is " + health;
+    } else if (const std::string cause = exit_cause(*container) + text_at(state, "Error"); !cause.empty()) {
+      faults[service] = cause;
+    } else if (code != 0 && code != 128 + SIGTERM && code != 128 + SIGKILL) {
+      faults[service] = fmt::format("it exited with {}", code);
+    }
+  }
+  co_return faults;
+}
+
+}  // namespace terrace::node

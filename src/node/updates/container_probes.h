@@ -1,0 +1,52 @@
+// Tries whether containers work on this node. Each error is a sentence about the node, without its period.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/readiness.h"
+#include "node/swarm/docker_engine.h"
+
+namespace terrace::node {
+
+class ContainerProbes {
+ public:
+  virtual ~ContainerProbes() = default;
+  // Runs a container.
+  virtual Task<Status<>> start_container() = 0;
+  // Connects through each overlay network of this node to another node.
+  virtual Task<Status<>> reach_other_nodes() = 0;
+  // Sends a request for a route, such as "shop.example.com/api", through this node's proxy.
+  virtual Task<Status<>> request(std::string route) = 0;
+  // Returns for each service why its newest task on this node does not run, or an empty string if it does. Leaves out
+  // those whose task was stopped, or created before `since_s`.
+  virtual Task<Result<std::map<std::string, std::string>>> services(int64_t since_s) = 0;
+};
+
+class DockerProbes final : public ContainerProbes {
+ public:
+  DockerProbes(DockerEngine& docker, Network& network, Readiness& readiness, std::string root, std::string address)
+      : docker_(docker),
+        network_(network),
+        readiness_(readiness),
+        root_(std::move(root)),
+        address_(std::move(address)) {}
+
+  Task<Status<>> start_container() override;
+  Task<Status<>> reach_other_nodes() override;
+  Task<Status<>> request(std::string route) override;
+  Task<Result<std::map<std::string, std::string>>> services(int64_t since_s) override;
+
+ private:
+  Task<Status<>> try_network(std::string id);
+  Task<std::string> sandbox_in(nlohmann::json network);
+
+  DockerEngine& docker_;
+  Network& network_;
+  Readiness& readiness_;
+  std::string root_;
+  std::string address_;  // of this node
+};
+
+}  // namespace terrace::node

@@ -1,0 +1,98 @@
+#include "node/updates/reboot_trial.h"
+
+#include <fmt/format.h>
+
+#include "base/age.h"
+#include "base/try.h"
+#include "records/fields.h"
+
+namespace terrace::node {
+
+void describe(Fields& fields, WorkingParts& parts) {
+  fields.required("boot", parts.boot);
+  fields.required("time", AsTime{parts.time_s});
+  fields.optional("update", parts.is_update);
+  fields.optional("substitute", parts.has_substitute);
+  fields.optional("starts_containers", parts.starts_containers);
+  fields.optional("reaches_nodes", parts.reaches_nodes);
+  fields.optional("routes", parts.routes);
+  fields.optional("services", parts.services);
+}
+
+RebootTrial::RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, std::string path,
+                         std::string boot)
+    : probes_(probes), files_(files), clock_(clock), path_(std::move(path)), boot_(std::move(boot)) {
+  if (Result<WorkingParts> stored = from_text<WorkingParts>(files_.read(path_).value_or("")); stored.ok())
+    due_ = std::move(*stored);
+  if (is_on()) trouble_ = "Its containers have not been tried yet";
+}
+
+Task<Status<>> RebootTrial::prepare(bool is_update, bool has_substitute, std::set<std::string> routes) {
+  if (due_ && !is_on()) co_return Status<>();
+  WorkingParts working{boot_, whole_seconds(clock_.wall()), is_update, has_substitute};
+  Status<> tried = co_await probes_.reach_other_nodes();
+  working.reaches_nodes = tried.ok();
+  if (is_update) tried = co_await probes_.start_container();
+  working.starts_containers = is_update && tried.ok();
+  for (const std::string& route : routes) {
+    tried = co_await probes_.request(route);
+    if (tried.ok()) working.routes.insert(route);
+  }
+  Result<std::map<std::string, std::string>> services = co_await probes_.services(0);
+  for (const auto& [service, fault] : std::move(services).value_or({})) {
+    if (fault.empty()) working.services.insert(service);
+  }
+  Status<FileError> written = files_.make_directories(directory_of(path_), 0700);
+  if (written.ok()) written = files_.write_atomic(path_, records::to_text(working), 0600);
+  if (!written.ok()) co_return Failure{written.error().message};
+  due_ = std::move(working);
+  co_return Status<>();
+}
+
+// Takes the container and the routes out of `due` once they have worked.
+Task<Status<>> RebootTrial::try_parts(WorkingParts& due) {
+  if (due.reaches_nodes) CO_TRY(co_await probes_.reach_other_nodes());
+  if (due.starts_containers) CO_TRY(co_await probes_.start_container());
+  due.starts_containers = false;
+  has_network_ = true;
+  const Result<std::map<std::string, std::string>> services = co_await probes_.services(due.time_s + 1);
+  if (!services.ok()) co_return Failure{services.error()};
+  Status<> answered;
+  const std::set<std::string> routes = due.routes;
+  for (const std::string& route : routes) {
+    answered = co_await probes_.request(route);
+    if (!answered.ok()) break;
+    due.routes.erase(route);
+  }
+  for (const auto& [service, fault] : *services) {
+    if (!fault.empty() && due.services.contains(service))
+      co_return Failure{fmt::format("Its task of {} does not run: {}", service, fault)};
+  }
+  co_return answered;
+}
+
+Task<void> RebootTrial::check(std::optional<std::set<std::string>> routes) {
+  if (!is_on()) co_return;
+  WorkingParts due = *due_;
+  if (routes) std::erase_if(due.routes, [&](const std::string& each) { return !routes->contains(each); });
+  const Status<> works = co_await try_parts(due);
+  if (!is_on()) co_return;  // it has ended meanwhile
+  due_ = std::move(due);
+  if (!works.ok()) {
+    works_since_.reset();
+    trouble_ = works.error().message;
+    co_return;
+  }
+  if (!works_since_) works_since_ = clock_.monotonic();
+  const bool is_observed = due_->is_update && clock_.monotonic() - *works_since_ < kUpdateObservation;
+  trouble_ = is_observed ? "It has worked for less than two minutes" : "";
+}
+
+void RebootTrial::end() {
+  if (!due_) return;
+  (void)files_.remove(path_);  // or else the next start tries once more
+  due_.reset();
+  trouble_.clear();
+}
+
+}  // namespace terrace::node

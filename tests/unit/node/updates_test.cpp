@@ -1,0 +1,234 @@
+// The leader's part of the reboot locks, the trial after a reboot, and the limit of reboots for one update.
+#include <cstdlib>
+#include <filesystem>
+
+#include <gmock/gmock.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "node/runtime/journal.h"
+#include "node/updates/reboot_trial.h"
+#include "node/updates/update_keeper.h"
+#include "support/scripted_network.h"
+
+namespace terrace::node::updates_test {
+
+using Json = nlohmann::json;
+using Holders = std::vector<RebootHolder>;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class OnVirtualTime : public testing::Test {
+ public:
+  ~OnVirtualTime() override { std::filesystem::remove_all(root); }
+  Task<void> sleep(Duration length) { co_await loop.sleep(length); }
+  void write(const std::string& path, const std::string& text) {
+    ASSERT_TRUE(files.make_directories(directory_of(root + path), 0755).ok());
+    ASSERT_TRUE(files.write_atomic(root + path, text, 0644).ok());
+  }
+
+  std::string root = mkdtemp((testing::TempDir() + "updates-XXXXXX").data());
+  SystemFileSystem files;
+  VirtualClock clock;
+  VirtualWaiter waiter{clock};
+  Loop loop{clock, &waiter};
+};
+
+class UpdateKeeperTest : public OnVirtualTime {
+ public:
+  UpdateKeeperTest() {
+    network.otherwise([this](const HttpRequest& request) { return respond(checked_json(request.body)); });
+  }
+  HttpResponse respond(const Json& body) {
+    if (!body.contains("success")) {
+      const std::string key = base64_decode(text_at(body, "key")).value();
+      const Json pair{{"value", base64_encode(to_text(locks[key]))}};
+      return {200, {}, json_text({{"kvs", Json::array({pair})}})};
+    }
+    const Json& put = body["success"][0].front();
+    locks[base64_decode(text_at(put, "key")).value()] =
+        parse_reboot_holders(base64_decode(text_at(put, "value")).value()).value();
+    return {200, {}, R"({"succeeded":true})"};
+  }
+  Task<Result<bool>> is_gone(std::string instance) { co_return gone.contains(instance); }
+  void ask(UpdateRequest request) { keeper.use(Stored<UpdateRequest>{std::move(request), {}}); }
+  // Runs a pass. Returns the roles whose reboots are held.
+  size_t held_roles() {
+    EXPECT_TRUE(loop.run(keeper.reconcile("10.0.0.1:2379")).ok());
+    return static_cast<size_t>(std::ranges::count_if(locks, [](const auto& each) {
+      return std::ranges::count(each.second, kHoldEntry, &RebootHolder::instance) == 1;
+    }));
+  }
+
+  std::map<std::string, Holders> locks;
+  Holders& workers = locks[reboot_key("worker")];
+  std::set<std::string> gone;
+  std::set<std::string> silent;
+  Journal log{clock, "test"};
+  test::ScriptedNetwork network;
+  EtcdClient etcd{network, {"ca.pem", "node.pem", "node.key"}};
+  UpdateKeeper keeper{{clock, etcd, log, [this](std::string each) { return is_gone(std::move(each)); },
+                       [this](const std::string& each) { return !silent.contains(each); }}};
+};
+
+TEST_F(UpdateKeeperTest, FreesThePlacesOfTheGoneInEveryRole) {
+  ask({});
+  for (const char* role : {"etcd", "worker", "admiral"})
+    locks[reboot_key(role)] = {{"i-1", "b", "t"}, {"i-2", "b", "t"}};
+  gone = {"i-2"};
+  EXPECT_EQ(held_roles(), 0U);
+  for (const auto& [key, holders] : locks) EXPECT_EQ(holders, (Holders{{"i-1", "b", "t"}})) << key;
+  EXPECT_THAT(keeper.report().rebooting, ElementsAre("i-1"));
+}
+
+TEST_F(UpdateKeeperTest, AHoldEndsOnlyWithARequestThatWasRead) {
+  ask({"1", UpdateHold{"ada", "", 1}});
+  EXPECT_EQ(held_roles(), 3U);
+  EXPECT_EQ(keeper.report().request, "1");
+  workers.clear();  // any node can do that
+  EXPECT_EQ(held_roles(), 3U);
+  keeper.reset();
+  keeper.use(fail_with(Error::kTimeout, "S3"));
+  EXPECT_EQ(held_roles(), 3U);
+  ask({"2"});
+  EXPECT_EQ(held_roles(), 0U);
+  keeper.use(fail_with(Error::kDamaged, "not JSON"));
+  EXPECT_EQ(held_roles(), 3U);
+}
+
+TEST_F(UpdateKeeperTest, EachFailureOfAnUpdateStopsAllRolesUntilItIsDismissed) {
+  const std::vector<std::function<void()>> failures = {[&] { workers[0].failure = "It has no network"; },
+                                                       [&] { gone = {"i-1"}; },
+                                                       [&] {
+                                                         silent = {"i-1"};
+                                                         EXPECT_EQ(held_roles(), 0U);
+                                                         loop.run(sleep(std::chrono::minutes(10)));
+                                                       }};
+  for (const std::function<void()>& fail : failures) {
+    gone = silent = {};
+    workers = {{"i-1", "b", "t", "2.0"}};
+    ask({});
+    EXPECT_EQ(held_roles(), 0U);
+    fail();
+    EXPECT_EQ(held_roles(), 3U);
+    gone = {"i-1"};
+    EXPECT_EQ(held_roles(), 3U) << "a replacement does not let the next node try";
+    ASSERT_EQ(keeper.report().failed.size(), 1U);
+    ask({"2", std::nullopt, {keeper.report().failed[0].id}});
+    EXPECT_EQ(held_roles(), 0U);
+    EXPECT_THAT(workers, IsEmpty());
+  }
+}
+
+// Each probe fails while `broken` has its name.
+class FakeProbes final : public ContainerProbes {
+ public:
+  Task<Status<>> start_container() override { return probe("container"); }
+  Task<Status<>> reach_other_nodes() override { return probe("network"); }
+  Task<Status<>> request(std::string route) override { return probe(route); }
+  Task<Result<std::map<std::string, std::string>>> services(int64_t /*since_s*/) override {
+    std::map<std::string, std::string> faults;
+    faults["web"] = broken.contains("web") ? "it exited" : "";
+    co_return faults;
+  }
+  Task<Status<>> probe(std::string name) const {
+    if (broken.contains(name)) co_return Failure{name};
+    co_return Status<>();
+  }
+  std::set<std::string> broken;
+};
+
+class RebootTrialTest : public OnVirtualTime {
+ public:
+  RebootTrial reboot(bool is_update, bool has_substitute) {
+    RebootTrial before(probes, files, clock, root + "/trial.json", "before");
+    before.end();
+    EXPECT_TRUE(loop.run(before.prepare(is_update, has_substitute, routes)).ok());
+    EXPECT_EQ(before.trouble(), "");
+    return {probes, files, clock, root + "/trial.json", "after"};
+  }
+  bool passes_in_time(RebootTrial& trial) {
+    loop.run(trial.check(routes));
+    loop.run(sleep(kUpdateObservation));
+    loop.run(trial.check(routes));
+    return trial.trouble().empty();
+  }
+  FakeProbes probes;
+  std::set<std::string> routes = {"shop"};
+};
+
+TEST_F(RebootTrialTest, OnlyWhatWorkedBeforeMustWorkAgain) {
+  for (const std::string part : {"container", "network", "shop", "web"}) {
+    for (const bool has_substitute : {true, false}) {
+      probes.broken = {};
+      RebootTrial trial = reboot(true, has_substitute);
+      probes.broken = {part};
+      EXPECT_FALSE(passes_in_time(trial)) << part;
+      EXPECT_THAT(trial.trouble(), testing::HasSubstr(part));
+      EXPECT_EQ(trial.keeps_tasks_away(), has_substitute && (part == "container" || part == "network")) << part;
+      EXPECT_EQ(trial.keeps_requests_away(), has_substitute && part != "web") << part;
+      probes.broken = {};
+      EXPECT_TRUE(passes_in_time(trial)) << part;
+    }
+    probes.broken = {part};
+    RebootTrial trial = reboot(true, true);
+    EXPECT_TRUE(passes_in_time(trial)) << part;
+  }
+}
+
+TEST_F(RebootTrialTest, OnlyAnUpdateIsObserved) {
+  for (const bool is_update : {true, false}) {
+    RebootTrial trial = reboot(is_update, true);
+    EXPECT_NE(trial.trouble(), "");
+    loop.run(trial.check(routes));
+    EXPECT_EQ(trial.trouble().empty(), !is_update);
+    EXPECT_FALSE(trial.keeps_tasks_away() || trial.keeps_requests_away());
+  }
+}
+
+TEST_F(RebootTrialTest, ARemovedRouteIsNotAwaited) {
+  RebootTrial trial = reboot(false, true);
+  probes.broken = {"shop"};
+  routes.clear();
+  EXPECT_TRUE(passes_in_time(trial));
+}
+
+using SystemUpdatesTest = OnVirtualTime;
+
+TEST_F(SystemUpdatesTest, ReadsTheReleasesOfBothSystems) {
+  SystemUpdates system(loop, files, root);
+  write("/etc/os-release", "NAME=\"Flatcar\"\nID=flatcar\nID_LIKE=coreos\nVERSION_ID=4757.2.4\n");
+  loop.run(system.refresh(false));
+  EXPECT_EQ(system.versions(), (NodeVersions{"flatcar", "4757.2.4"}));
+  write("/etc/os-release", "VERSION_ID=43\nID=fedora\nVARIANT_ID=coreos\nOSTREE_VERSION='43.20261201.3.0'\n");
+  loop.run(system.refresh(false));
+  EXPECT_EQ(system.versions(), (NodeVersions{"fedora-coreos", "43.20261201.3.0"}));
+  const std::string staged = "CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=";
+  EXPECT_EQ(update_in_engine_status(staged + "4757.2.5\n"), "4757.2.5");
+  EXPECT_EQ(update_in_engine_status(staged + "0.0.0\n"), kUnknownRelease);
+  EXPECT_EQ(update_in_engine_status("CURRENT_OP=UPDATE_STATUS_IDLE\nNEW_VERSION=0.0.0\n"), "");
+  EXPECT_EQ(update_in_ostree_status(R"({"deployments":[{"staged":true,"version":"44"},{"version":"43"}]})"), "44");
+  EXPECT_EQ(update_in_ostree_status(R"({"deployments":[{"booted":true,"version":"43"}]})"), "");
+}
+
+TEST_F(SystemUpdatesTest, RefusesAnUpdateThatIsPinnedAwayOrDidNotTakeTwice) {
+  SystemUpdates system(loop, files, root);
+  const auto refuses = [&](const std::string& release, const Json& boots) {
+    write("/etc/os-release", "ID=fedora\nVERSION_ID=" + release);
+    write("/var/lib/terrace/update-attempts.json",
+          json_text({{"release", "1"}, {"update", "unknown"}, {"boots", boots}}));
+    loop.run(system.refresh(true));
+    EXPECT_TRUE(system.refuses_update() || system.note_reboot().ok());
+    return system.refuses_update();
+  };
+  EXPECT_FALSE(refuses("1", Json::array({"a"})));
+  EXPECT_EQ(checked_json(files.read(root + "/var/lib/terrace/update-attempts.json").value())["boots"].size(), 2U);
+  EXPECT_TRUE(refuses("1", Json::array({"a", "b"})));
+  EXPECT_NE(system.problem(), "");
+  EXPECT_FALSE(refuses("2", Json::array({"a", "b"})));
+  write("/etc/terrace/pinned-release", "2\n");
+  EXPECT_TRUE(refuses("2", Json::array()));
+  EXPECT_EQ(system.problem(), "");
+}
+
+}  // namespace terrace::node::updates_test
