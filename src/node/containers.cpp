@@ -53,7 +53,7 @@ Containers::Containers(const Parts& parts)
                                   return serve_request_logs(docker_, parts_.etcd, parts_.endpoints(),
                                                             parts_.settings.instance, std::move(request));
                                 },
-                                registry_, log_}) {
+                                [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,

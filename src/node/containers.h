@@ -97,7 +97,11 @@ class Containers final : public Reporter {
   std::optional<WorkerReporter> reporter_;    // once run() was called
   WriterPause pause_{parts_.effects.loop, docker_, log_};
   DockerProbes probes_{docker_, parts_.effects.network, parts_.effects.network, parts_.root, parts_.settings.address};
-  RebootTrial trial_{probes_, parts_.effects.files, parts_.effects.clock, NodePaths(parts_.root).state + "/trial.json",
+  RebootTrial trial_{probes_,
+                     parts_.effects.files,
+                     parts_.effects.clock,
+                     log_,
+                     NodePaths(parts_.root).state + "/trial.json",
                      boot_identity(parts_.effects.files)};
   bool ended_ = false;
   std::optional<Duration> reboot_requested_;  // time of the latest request

@@ -7,6 +7,7 @@
 #include "base/json_fields.h"
 #include "node/apps/request_logs.h"
 #include "node/etcd/effects.h"
+#include "node/updates/container_probes.h"
 
 namespace terrace::node {
 
@@ -50,6 +51,7 @@ Task<Page> Exporter::page(PageRequest request) const {
   if (request.method != "GET") co_return Page{405, "text/plain", "only GET is allowed\n"};
   if (request.path == "/metrics") co_return Page{200, kPrometheus, parts_.metrics()};
   if (request.path == kSwarmStatusPath) co_return Page{200, "application/json", parts_.status()};
+  if (request.path == kIngressPath) co_return co_await parts_.ingress_address();
   if (request.path == kRequestLogsPath && parts_.role == "worker") co_return co_await parts_.request_logs(request);
   if (request.path != "/metrics/etcd" || parts_.role != "etcd") co_return Page{};
   if (etcd_.empty()) co_return Page{503, "text/plain", "etcd does not respond\n"};

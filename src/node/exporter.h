@@ -30,6 +30,7 @@ class Exporter {
     std::function<std::string()> metrics;
     std::function<std::string()> status;
     HttpServer::SlowAnswer request_logs;
+    std::function<Task<Page>()> ingress_address;
     SwarmRegistry& registry;
     Log& log;
   };

@@ -52,7 +52,7 @@ class BadUpdate(UpdatesCase):
 
         self.counted("a bad update", update)
         self.assertEqual((self.boots(), self.versions("release")), ([1, 2], ["", "2.0.0"]))
-        self.assertIn("reach no other node", self.diagnosis("updates_stopped"))
+        self.assertIn("reach no other node in the network ingress", self.diagnosis("updates_stopped"))
 
         # The node recovers by itself, and takes tasks again. A hold keeps the other one where it is.
         self.terrace("updates", "hold")

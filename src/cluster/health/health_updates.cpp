@@ -69,7 +69,7 @@ void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
       found.try_emplace({role_of(machine), std::move(what)}, std::move(problem))
           .first->second.nodes.push_back(machine.id);
     };
-    const BadVersion* docker = bad_version("Docker", versions.docker);
+    const BadVersion* docker = bad_version("Docker", versions.docker.substr(0, versions.docker.find_first_of("+-")));
     const BadVersion* running = docker != nullptr ? docker : bad_version(versions.os, versions.release);
     if (facts.wants_containers && running != nullptr)
       add(Problem::Level::kWarning, "version_bad",

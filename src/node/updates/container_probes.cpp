@@ -12,6 +12,7 @@
 #include "compose/https_label.h"
 #include "node/apps/tasks/worker_report.h"
 #include "node/proxy/haproxy_config.h"
+#include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
 
@@ -19,6 +20,7 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr const char* kDockerNamespaces = "/run/docker/netns/";  // mounts, which only Docker's own path shows
 constexpr const char* kProbeImage = "terrace-probe";
 constexpr const char* kServiceNameLabel = "com.docker.swarm.service.name";
 constexpr int kDiscardPort = 9;
@@ -27,14 +29,14 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(3);
 constexpr Duration kProbeRequestTimeout = std::chrono::seconds(10);
 constexpr Duration kProbeCommandTimeout = std::chrono::minutes(2);
 
-// Returns the addresses that other nodes have in an inspected network, one for each node.
-std::map<std::string, std::string> peers_in(const Json& network, const std::string& own_address) {
-  std::map<std::string, std::string> peers;
+// Returns the addresses of containers in an inspected network, one for each other node.
+std::vector<std::string> peers_in(const Json& network, const std::string& own_address) {
+  std::set<std::string> nodes = {"", own_address};
+  std::vector<std::string> peers;
   for (const Json& service : object_at(network, "Services")) {
     for (const Json& task : list_at(service, "Tasks")) {
-      const std::string node = text_at(object_at(task, "Info"), "Host IP");
-      if (!node.empty() && node != own_address && peers.size() < kPeersTried)
-        peers.emplace(node, text_at(task, "EndpointIP"));
+      if (peers.size() < kPeersTried && nodes.insert(text_at(object_at(task, "Info"), "Host IP")).second)
+        peers.push_back(text_at(task, "EndpointIP"));
     }
   }
   return peers;
@@ -70,18 +72,47 @@ Task<std::string> DockerProbes::sandbox_in(Json network) {
   co_return "";
 }
 
+Task<Page> DockerProbes::ingress_address() {
+  const std::string path = "/networks/ingress";
+  const DockerEngine::Response network = co_await docker_.get(path);
+  const std::string address =
+      network.ok() ? text_at(object_at(object_at(*network, "Containers"), "ingress-sbox"), "IPv4Address") : "";
+  co_return Page{address.empty() ? 503 : 200, "text/plain", address.substr(0, address.find('/'))};
+}
+
+// Returns none if only older agents respond.
+Task<Result<std::vector<std::string>>> DockerProbes::ingress_peers(Json network) {
+  std::vector<std::string> peers;
+  size_t asked = 0;
+  bool has_old_agent = false;
+  for (const Json& peer : list_at(network, "Peers")) {
+    if (text_at(peer, "IP") == address_ || ++asked > kPeersTried) continue;
+    HttpRequest request;
+    request.url = fmt::format("http://{}:{}{}", text_at(peer, "IP"), kExporterPort, kIngressPath);
+    request.timeout = kProbeTimeout;
+    request.use_proxy = false;
+    const HttpResult response = co_await network_.send(std::move(request));
+    if (response.ok() && response->status == 200) peers.push_back(response->body);
+    has_old_agent = has_old_agent || (response.ok() && response->status == 404);
+  }
+  if (asked == 0) co_return Failure{"Its Docker has not heard of any other node"};
+  if (peers.empty() && !has_old_agent) co_return Failure{"No other node of the swarm responds to it"};
+  co_return peers;
+}
+
 Task<Status<>> DockerProbes::try_network(std::string id) {
   const std::string path = "/networks/" + id + "?verbose=true";
   const DockerEngine::Response network = co_await docker_.get(path);
   if (!network.ok()) co_return Failure{"Docker does not describe its networks: " + network.error().message};
-  const std::map<std::string, std::string> peers = peers_in(*network, address_);
-  if (peers.empty() && flag_at(*network, "Ingress")) co_return Failure{"Its Docker has not heard of any other node"};
+  Result<std::vector<std::string>> peers = peers_in(*network, address_);
+  if (flag_at(*network, "Ingress")) peers = co_await ingress_peers(*network);
+  if (!peers.ok()) co_return Failure{peers.error()};
   const std::string sandbox = co_await sandbox_in(*network);
-  if (peers.empty() || sandbox.empty()) co_return Status<>();
-  for (const auto& peer : peers) {
+  if (peers->empty() || sandbox.empty()) co_return Status<>();
+  for (const std::string& peer : *peers) {
     int socket = -1;
-    CO_TRY(inside_network(join_path(root_, "run/docker/netns/" + sandbox), [&] { socket = new_socket(); }));
-    const SocketAddress to{peer.second, kDiscardPort};
+    CO_TRY(inside_network(kDockerNamespaces + sandbox, [&] { socket = new_socket(); }));
+    const SocketAddress to{peer, kDiscardPort};
     const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, socket, to, kProbeTimeout);
     // A refusal, too, has come from the other node.
     if (stream.ok() || stream.error().code == Error::kRefused) co_return Status<>();

@@ -4,11 +4,16 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/readiness.h"
+#include "node/runtime/http_server.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
+
+// Docker does not tell a node the addresses that the others have in the network ingress, so each serves its own.
+inline constexpr const char* kIngressPath = "/ingress";
 
 class ContainerProbes {
  public:
@@ -37,8 +42,10 @@ class DockerProbes final : public ContainerProbes {
   Task<Status<>> reach_other_nodes() override;
   Task<Status<>> request(std::string route) override;
   Task<Result<std::map<std::string, std::string>>> services(int64_t since_s) override;
+  Task<Page> ingress_address();
 
  private:
+  Task<Result<std::vector<std::string>>> ingress_peers(nlohmann::json network);
   Task<Status<>> try_network(std::string id);
   Task<std::string> sandbox_in(nlohmann::json network);
 

@@ -19,24 +19,29 @@ void describe(Fields& fields, WorkingParts& parts) {
   fields.optional("services", parts.services);
 }
 
-RebootTrial::RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, std::string path,
+RebootTrial::RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, Log& log, std::string path,
                          std::string boot)
-    : probes_(probes), files_(files), clock_(clock), path_(std::move(path)), boot_(std::move(boot)) {
+    : probes_(probes), files_(files), clock_(clock), log_(log), path_(std::move(path)), boot_(std::move(boot)) {
   if (Result<WorkingParts> stored = from_text<WorkingParts>(files_.read(path_).value_or("")); stored.ok())
     due_ = std::move(*stored);
   if (is_on()) trouble_ = "Its containers have not been tried yet";
 }
 
+Task<bool> RebootTrial::works_before(Task<Status<>> probe) {
+  const Status<> tried = co_await probe;
+  if (!tried.ok())
+    log_.write(LogLevel::kWarn, "already before the reboot, so not tried after it: " + tried.error().message);
+  co_return tried.ok();
+}
+
 Task<Status<>> RebootTrial::prepare(bool is_update, bool has_substitute, std::set<std::string> routes) {
   if (due_ && !is_on()) co_return Status<>();
   WorkingParts working{boot_, whole_seconds(clock_.wall()), is_update, has_substitute};
-  Status<> tried = co_await probes_.reach_other_nodes();
-  working.reaches_nodes = tried.ok();
-  if (is_update) tried = co_await probes_.start_container();
-  working.starts_containers = is_update && tried.ok();
+  working.reaches_nodes = co_await works_before(probes_.reach_other_nodes());
+  if (is_update) working.starts_containers = co_await works_before(probes_.start_container());
   for (const std::string& route : routes) {
-    tried = co_await probes_.request(route);
-    if (tried.ok()) working.routes.insert(route);
+    const bool answers = co_await works_before(probes_.request(route));
+    if (answers) working.routes.insert(route);
   }
   Result<std::map<std::string, std::string>> services = co_await probes_.services(0);
   for (const auto& [service, fault] : std::move(services).value_or({})) {

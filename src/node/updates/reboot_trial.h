@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file_system.h"
+#include "base/log.h"
 #include "node/updates/container_probes.h"
 #include "records/document.h"
 
@@ -31,7 +32,8 @@ void describe(Fields& fields, WorkingParts& parts);
 class RebootTrial {
  public:
   // Continues the trial that the file `path` has from an earlier boot.
-  RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, std::string path, std::string boot);
+  RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, Log& log, std::string path,
+              std::string boot);
 
   // Notes what works now. Call this before the drain. Only its first call counts.
   Task<Status<>> prepare(bool is_update, bool has_substitute, std::set<std::string> routes);
@@ -46,11 +48,13 @@ class RebootTrial {
 
  private:
   bool is_on() const { return due_ && due_->boot != boot_; }
+  Task<bool> works_before(Task<Status<>> probe);
   Task<Status<>> try_parts(WorkingParts& due);
 
   ContainerProbes& probes_;
   FileSystem& files_;
   const Clock& clock_;
+  Log& log_;
   std::string path_;
   std::string boot_;
   std::optional<WorkingParts> due_;

@@ -144,6 +144,7 @@ class Health(unittest.TestCase):
         for versions, codes in (
             ({}, []),
             ({"docker": "28.2.2"}, ["version_bad"]),
+            ({"docker": "28.2.2+dfsg1"}, ["version_bad"]),
             ({"os": "fedora-coreos", "release": "42.20250410.3.1"}, ["version_bad"]),
             ({"update": "4757.2.1"}, ["update_bad"]),
             ({"update": "4757.2.10", "pinned": "4757.2.4"}, []),
@@ -154,7 +155,7 @@ class Health(unittest.TestCase):
             status = json.loads(self.terrace("status", "-json"))
             self.assertEqual([each["code"] for each in status["health"]["problems"]], codes)
             self.assertEqual(status["groups"][-1]["nodes"][0]["versions"], good | versions)
-        self.assertRegex(self.terrace("machines"), r"worker +flatcar 4757.2.4 \(pinned\) +28.4.0 +-\n")
+        self.assertRegex(self.terrace("machines"), r"flatcar 4757.2.4 \(pinned\) +28.4.0 +-\n")
 
     def test_a_hold_that_no_leader_confirms_is_an_error(self) -> None:
         self.addCleanup(self.s3.delete_object, Bucket=BUCKET, Key="etcd/updates.json")

@@ -32,6 +32,7 @@ class OnVirtualTime : public testing::Test {
   VirtualClock clock;
   VirtualWaiter waiter{clock};
   Loop loop{clock, &waiter};
+  Journal log{clock, "test"};
 };
 
 class UpdateKeeperTest : public OnVirtualTime {
@@ -64,7 +65,6 @@ class UpdateKeeperTest : public OnVirtualTime {
   Holders& workers = locks[reboot_key("worker")];
   std::set<std::string> gone;
   std::set<std::string> silent;
-  Journal log{clock, "test"};
   test::ScriptedNetwork network;
   EtcdClient etcd{network, {"ca.pem", "node.pem", "node.key"}};
   UpdateKeeper keeper{{clock, etcd, log, [this](std::string each) { return is_gone(std::move(each)); },
@@ -141,11 +141,11 @@ class FakeProbes final : public ContainerProbes {
 class RebootTrialTest : public OnVirtualTime {
  public:
   RebootTrial reboot(bool is_update, bool has_substitute) {
-    RebootTrial before(probes, files, clock, root + "/trial.json", "before");
+    RebootTrial before(probes, files, clock, log, root + "/trial.json", "before");
     before.end();
     EXPECT_TRUE(loop.run(before.prepare(is_update, has_substitute, routes)).ok());
     EXPECT_EQ(before.trouble(), "");
-    return {probes, files, clock, root + "/trial.json", "after"};
+    return {probes, files, clock, log, root + "/trial.json", "after"};
   }
   bool passes_in_time(RebootTrial& trial) {
     loop.run(trial.check(routes));
