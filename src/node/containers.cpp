@@ -206,6 +206,8 @@ Task<bool> Containers::may_reboot(bool is_update) {
   if (!reboot_requested_) {  // a drain would end them
     const bool waits = co_await has_runs(docker_);
     if (waits) co_return false;
+  }
+  if (!trial_.is_prepared()) {
     const Status<> prepared = co_await prepare_trial(is_update);
     warnings_.check("preparing the reboot", prepared);
     // A full disk must not keep an operator's reboot away.

@@ -9,7 +9,7 @@ set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDep
   BadUpdate)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
-  Silence UnderWrites BadDays Upkeep BadUpdate StuckUpdate)
+  Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate)
 # These emulate processors, and take three of ctest's slots.
 set(qemu_classes Machines SharedVolumes)
 

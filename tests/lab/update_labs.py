@@ -33,9 +33,8 @@ class UpdatesCase(HttpsCase):
     def boots(self) -> list[int]:
         return sorted(each["boots"] for each in self.swarm.nodes("worker").values())
 
-
-class BadUpdate(UpdatesCase):
-    def test_a_broken_network_reaches_one_worker(self) -> None:
+    def break_the_network_with_an_update(self) -> None:
+        """It reaches one of two workers, and no request fails."""
         self.begin_with_shop(2)
         self.deploy(0)
         self.until_version(0)
@@ -54,7 +53,19 @@ class BadUpdate(UpdatesCase):
         self.assertEqual((self.boots(), self.versions("release")), ([1, 2], ["", "2.0.0"]))
         self.assertIn("reach no other node in the network ingress", self.diagnosis("updates_stopped"))
 
-        # The node recovers by itself, and takes tasks again. A hold keeps the other one where it is.
+
+class BadUpdate(UpdatesCase):
+    def test_new_workers_go_back(self) -> None:
+        self.break_the_network_with_an_update()
+        self.counted("going back", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"))
+        self.assertEqual((self.updates()["state"], self.versions("release")), ("stopped", ["", ""]))
+        self.assertEqual(len(json.loads(self.terrace("updates", "resume", "-json"))["dismissed"]), 1)
+        self.assertEqual(self.updates()["state"], "on")
+
+
+class MendedUpdate(UpdatesCase):
+    def test_the_worker_passes_after_all(self) -> None:
+        self.break_the_network_with_an_update()
         self.terrace("updates", "hold")
         (failed,) = (name for name, each in self.swarm.nodes("worker").items() if each["boots"] == 2)
         self.swarm.run("exec", f"-node={failed}", *MEND_OVERLAY)

@@ -24,8 +24,7 @@ std::vector<std::string> unreachable_nodes(const nlohmann::json& nodes) {
     const std::string instance = instance_of_node(node);
     const std::string name = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
     const bool is_unreachable = !manager.empty() && text_at(manager, "Reachability") != "reachable";
-    if (is_unreachable || text_at(object_at(node, "Status"), "State") != "ready")
-      sentences.push_back(node_down_text(name, !manager.empty()));
+    if (is_unreachable || !is_up(node)) sentences.push_back(node_down_text(name, !manager.empty()));
   }
   return sentences;
 }

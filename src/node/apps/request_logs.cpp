@@ -9,6 +9,7 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "node/apps/tasks/logs.h"
+#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/service_labels.h"
 #include "node/proxy/proxy.h"
 #include "node/proxy/request_log.h"
@@ -97,9 +98,8 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
   if (!stored.ok()) co_return LogResponse{{}, stored.error().message};
   for (const nlohmann::json& node : docker.nodes) {
     if (text_at(spec_labels(node), "role") != "worker") continue;
-    const nlohmann::json& status = object_at(node, "Status");
-    if (text_at(status, "State") == "ready") {
-      collection.workers.emplace_back(instance_of_node(node), text_at(status, "Addr"));
+    if (is_up(node)) {
+      collection.workers.emplace_back(instance_of_node(node), text_at(object_at(node, "Status"), "Addr"));
     } else {
       collection.failures.push_back(instance_of_node(node) + " is down");
     }

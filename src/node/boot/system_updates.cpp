@@ -45,7 +45,8 @@ Task<std::string> SystemUpdates::read_update(bool is_asked) {
   std::vector<std::string> command = {"update_engine_client", "-status"};
   if (is_asked) command = {"rpm-ostree", "status", "--json"};
   const Result<std::string> status = co_await output_of_program(loop_, std::move(command), kUpdateStatusTimeout);
-  if (!status.ok()) co_return is_asked || versions_.os == "flatcar" ? kUnknownRelease : "";
+  // An update engine that does not run has staged nothing: the request is an operator's.
+  if (!status.ok()) co_return is_asked ? kUnknownRelease : "";
   const std::string update = is_asked ? update_in_ostree_status(*status) : update_in_engine_status(*status);
   co_return update.empty() && is_asked ? kUnknownRelease : update;  // Zincati reboots for nothing else
 }

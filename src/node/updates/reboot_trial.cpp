@@ -35,7 +35,6 @@ Task<bool> RebootTrial::works_before(Task<Status<>> probe) {
 }
 
 Task<Status<>> RebootTrial::prepare(bool is_update, bool has_substitute, std::set<std::string> routes) {
-  if (due_ && !is_on()) co_return Status<>();
   WorkingParts working{boot_, whole_seconds(clock_.wall()), is_update, has_substitute};
   working.reaches_nodes = co_await works_before(probes_.reach_other_nodes());
   if (is_update) working.starts_containers = co_await works_before(probes_.start_container());

@@ -35,7 +35,7 @@ class RebootTrial {
   RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, Log& log, std::string path,
               std::string boot);
 
-  // Notes what works now. Call this before the drain. Only its first call counts.
+  // Notes what works now. Call this before the drain.
   Task<Status<>> prepare(bool is_update, bool has_substitute, std::set<std::string> routes);
   // Tries what has not worked again yet. `routes` are those that still exist; nullopt until they are known.
   Task<void> check(std::optional<std::set<std::string>> routes);
@@ -43,6 +43,7 @@ class RebootTrial {
 
   // Returns why the node has not passed, or an empty string.
   const std::string& trouble() const { return trouble_; }
+  bool is_prepared() const { return due_ && !is_on(); }
   bool keeps_tasks_away() const { return is_on() && due_->has_substitute && !has_network_; }
   bool keeps_requests_away() const { return is_on() && due_->has_substitute && !due_->routes.empty(); }
 

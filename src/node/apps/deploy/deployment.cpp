@@ -77,7 +77,7 @@ bool is_still_open(const DockerView& docker, const std::set<std::string>& volume
   std::set<std::string> ids;  // of the services, and of the nodes that report their tasks
   for (const Json& service : docker.services) ids.insert(text_at(service, "ID"));
   for (const Json& node : docker.nodes) {
-    if (text_at(object_at(node, "Status"), "State") == "ready") ids.insert(text_at(node, "ID"));
+    if (is_up(node)) ids.insert(text_at(node, "ID"));
   }
   return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
     return !ids.contains(text_at(task, "ServiceID")) && ids.contains(text_at(task, "NodeID")) &&

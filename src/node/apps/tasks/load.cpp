@@ -28,10 +28,6 @@ bool is_close(const Space& reported, const Space& measured) {
   return reported.size == measured.size && differs_by_at_most(reported.used, measured.used, measured.size / 50);
 }
 
-bool is_up(const nlohmann::json& node) {
-  return text_at(object_at(node, "Status"), "State") == "ready";
-}
-
 // A run's service is no part of its stack, and is named APP_run_ID.
 std::string app_of_service(const nlohmann::json& service) {
   const std::string stack = text_at(spec_labels(service), kStackLabel);

@@ -90,9 +90,12 @@ void force_update(nlohmann::json& spec) {
   spec["TaskTemplate"]["ForceUpdate"] = number_at(spec["TaskTemplate"], "ForceUpdate") + 1;
 }
 
+bool is_up(const nlohmann::json& node) {
+  return text_at(object_at(node, "Status"), "State") == "ready";
+}
+
 bool is_schedulable(const Json& node) {
-  return text_at(object_at(node, "Spec"), "Availability") == "active" &&
-         text_at(object_at(node, "Status"), "State") == "ready";
+  return text_at(object_at(node, "Spec"), "Availability") == "active" && is_up(node);
 }
 
 std::string task_state(const Json& task) {

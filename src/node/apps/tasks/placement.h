@@ -20,6 +20,8 @@ bool is_global(const nlohmann::json& service);
 // Changes a service's Spec so that Docker replaces its tasks, and places them again.
 void force_update(nlohmann::json& spec);
 
+// Returns whether the swarm has a recent heartbeat of the node.
+bool is_up(const nlohmann::json& node);
 // Returns whether the node is active and ready.
 bool is_schedulable(const nlohmann::json& node);
 
