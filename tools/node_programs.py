@@ -1,5 +1,5 @@
-"""The versions of Docker, HAProxy, PostgreSQL and restic that real nodes use, for the lab and the tests. They are
-unpacked, not installed.
+"""The versions of Docker, HAProxy, PostgreSQL, restic and Ignition that real nodes use, for the lab and the tests.
+They are unpacked, not installed.
 BIN has a link to each, and goes first on PATH: without a link, Debian 12's program runs."""
 
 import contextlib
@@ -19,6 +19,7 @@ SUITE = "forky"  # Debian's next release. It moves, so the lab prints the versio
 DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "dockerd")
 POSTGRESQL = "17"
 RESTIC = "0.18"
+IGNITION = "v2.24.0"
 
 
 @contextlib.contextmanager
@@ -102,3 +103,17 @@ def install_postgresql() -> str:
 
 def install_restic() -> str:
     return install_from_conda("restic", "restic", RESTIC, FOLDER)
+
+
+def install_ignition(path: str) -> str:
+    """Builds ignition-validate with the Go on `path`. Returns the reason for a failure, or an empty string."""
+    with locked():
+        if (BIN / "ignition-validate").exists():
+            return ""
+        folder = FOLDER / f"ignition-{IGNITION}"
+        print(f"Building ignition-validate {IGNITION} in {folder}", flush=True)
+        package = f"github.com/coreos/ignition/v2/validate@{IGNITION}"
+        if error := error_of("env", f"PATH={path}", f"GOBIN={folder}", "CGO_ENABLED=0", "go", "install", package):
+            return error
+        link((folder / "validate").replace(folder / "ignition-validate"))
+        return ""

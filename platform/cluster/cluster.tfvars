@@ -84,7 +84,8 @@ backups = "@BACKUPS@"
 
 # The operating system: "flatcar" (channels stable, beta, alpha, lts) or "fedora-coreos" (stable, testing, next).
 # New nodes use the same AMI until it is image_days old. The next "terrace up" then selects the channel's newest AMI.
-# os_version pins a release of the channel, and image_id pins any AMI.
+# os_version pins a release of the channel: new nodes start from it, and no node updates itself. image_id pins any AMI
+# for new nodes, which still update themselves.
 # os             = "flatcar"
 # update_channel = "stable"
 # image_days     = 60

@@ -37,6 +37,9 @@ module "node_config" {
   cluster_name     = var.cluster_name
   role             = local.role
   os               = var.os
+  first_os         = module.nodes.first_os
+  os_version       = var.os_version
+  internal_domain  = var.internal_domain
   architecture     = module.nodes.architecture
   update_channel   = var.update_channel
   cloudinit_bucket = data.terraform_remote_state.s3.outputs.bucket_names["cloudinit"]

@@ -1,6 +1,6 @@
 # The same in the stacks of nodes: what cluster.tfvars says about nodes of every kind.
 variable "os" {
-  description = "Operating system of the nodes: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS, which needs instance types with NVMe disks). Changes a running cluster: with a roll."
+  description = "Operating system of the nodes: flatcar (Flatcar Container Linux) or fedora-coreos (Fedora CoreOS). Running nodes keep their system and its last configuration. Changes a running cluster: with a roll."
   type        = string
   default     = "flatcar"
 
@@ -139,7 +139,7 @@ variable "flannel_network" {
 }
 
 variable "os_version" {
-  description = "Release for new nodes, such as 4230.2.4 (Flatcar) or 41.20250105.3.0 (Fedora CoreOS). null: the newest of the channel. Changes a running cluster: with a roll."
+  description = "Release for new nodes, such as 4230.2.4 (Flatcar) or 41.20250105.3.0 (Fedora CoreOS). It also turns off the updates of running nodes, once they have the new configuration. null: the newest of the channel, with updates. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

@@ -11,9 +11,10 @@ namespace terrace {
 namespace {
 
 std::string system_ca_file(FileSystem& files) {
-  // Debian, Fedora, openSUSE, Alpine.
-  for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
-                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+  // Debian, Fedora, openSUSE, Alpine, and releases of Fedora without the older path.
+  for (const char* path :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+        "/etc/ssl/cert.pem", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"}) {
     if (files.exists(path)) return path;
   }
   return {};

@@ -14,8 +14,8 @@ SUBFOLDERS = {
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat", "apps/versions", "apps/tasks",
              "apps/state", "apps/history", "apps/registry", "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data",
              "apps", "updates", ""],
-    "cluster": ["", "directory", "secrets", "names", "account", "edits", "states", "health", "etcd", "nodes", "run",
-                "apps", "selftest"],
+    "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
+                "nodes", "run", "apps", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
             "commands/cluster"],
 }

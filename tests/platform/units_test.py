@@ -76,6 +76,17 @@ class Disks(Script):
         self.disk("nvme10n1", "xvdb")
         self.assertEqual(self.prepare(), ({"nvme0n1": "data", "nvme10n1": "docker"}, {}))
 
+    def test_nvme_may_have_only_the_newer_command(self):
+        self.tool("nvme", '[[ $2 == ctrl ]] && cat "$4.controller"')
+        self.disk("nvme1n1", "xvdb")
+        self.assertEqual(self.prepare(), ({"nvme1n1": "docker"}, {"data": "disk_missing"}))
+
+    def test_an_error_of_nvme_is_reported(self):
+        self.tool("nvme", "echo Permission denied >&2; exit 1")
+        self.disk("nvme1n1", "xvdb")
+        self.assertEqual(self.prepare()[0], {})
+        self.assertIn("nvme1n1: Permission denied", self.read("run/terrace/disks/docker"))
+
     def test_of_two_volumes_with_one_name_neither_is_formatted(self):
         for device in ("nvme1n1", "nvme2n1"):
             self.disk(device, "xvdc")

@@ -48,6 +48,8 @@ services:
   node:
     image: prom/node-exporter:v1.12.1
     command: ["--path.rootfs=/host"]
+    # SELinux on Fedora CoreOS would not let it read the node's folders.
+    security_opt: [label=disable]
     networks:
       - host
     volumes:

@@ -35,6 +35,8 @@ locals {
     architecture   = var.architecture
     loader         = { x86_64 = "ld-linux-x86-64.so.2", arm64 = "ld-linux-aarch64.so.1" }[var.architecture]
     update_channel = var.update_channel
+    os_version     = var.os_version == null ? "" : var.os_version
+    local_domain   = endswith(var.internal_domain, ".local") ? var.internal_domain : ""
     flannel        = try(coalesce(var.settings["flannel"]), "")
     containers     = try(coalesce(var.settings["containers"]), "")
     registries     = var.registries
@@ -45,14 +47,20 @@ locals {
     environment = merge({ TERRACE_CLUSTER = var.cluster_name, TERRACE_ROLE = var.role }, var.environment)
   }
 
+  # The sources of each folder's files, by their path on the node. A drop-in under units/ is a file like any other.
+  sources = [
+    for folder in local.folders : merge(
+      { for path in fileset("${local.nodes}/${folder}/files", "**") : "/${path}" => "${local.nodes}/${folder}/files/${path}" },
+      { for path in fileset("${local.nodes}/${folder}/units", "*.d/*.conf") : "/etc/systemd/system/${path}" => "${local.nodes}/${folder}/units/${path}" },
+    )
+  ]
+
   # A file overrides one with the same path in an earlier folder. A template that renders to nothing creates no file.
-  # Line endings become LF, however they were saved.
+  # Line endings become LF, however they were saved. templatefile drops a byte order mark.
   files = merge([
-    for folder in local.folders : {
-      for path in fileset("${local.nodes}/${folder}/files", "**") :
-      "/${path}" => replace(templatefile("${local.nodes}/${folder}/files/${path}", local.values), "\r\n", "\n")
-      if !can(regex(local.leftover, path)) &&
-      (trimspace(templatefile("${local.nodes}/${folder}/files/${path}", local.values)) != "" || file("${local.nodes}/${folder}/files/${path}") == "")
+    for sources in local.sources : {
+      for path, source in sources : path => replace(templatefile(source, local.values), "\r\n", "\n")
+      if !can(regex(local.leftover, path)) && (trimspace(templatefile(source, local.values)) != "" || file(source) == "")
     }
   ]...)
 
@@ -80,9 +88,11 @@ locals {
   })
   document = jsondecode(local.ignition)
 
-  # After a change of the architecture, the old nodes must not take this configuration and its agent when they reboot.
-  # A link names the architecture, because agents that know nothing of arm64 refuse a configuration with a link.
-  arm64_storage = merge(local.document.storage, {
-    links = [{ path = "/etc/terrace/architecture", target = "arm64", overwrite = true }]
-  })
+  # After a change of the architecture or the system, the old nodes must not take this configuration when they reboot.
+  # Links name both, because agents of earlier versions refuse a configuration with a link that they don't know.
+  links = concat(
+    var.architecture == "arm64" ? [{ path = "/etc/terrace/architecture", target = "arm64", overwrite = true }] : [],
+    coalesce(var.first_os, var.os) != var.os ? [{ path = "/etc/terrace/os", target = var.os, overwrite = true }] : [],
+  )
+  linked_storage = merge(local.document.storage, { links = concat(local.links, try(local.document.storage.links, [])) })
 }

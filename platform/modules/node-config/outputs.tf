@@ -1,6 +1,6 @@
 output "json" {
   description = "The Ignition configuration, spec 3.3.0, as compact JSON."
-  value       = var.architecture == "arm64" ? jsonencode(merge(local.document, { storage = local.arm64_storage })) : jsonencode(local.document)
+  value       = length(local.links) > 0 ? jsonencode(merge(local.document, { storage = local.linked_storage })) : jsonencode(local.document)
 }
 
 output "agent" {

@@ -14,6 +14,24 @@ variable "os" {
   default     = "flatcar"
 }
 
+variable "first_os" {
+  description = "Operating system with which the node's group began. null: the same as os."
+  type        = string
+  default     = null
+}
+
+variable "os_version" {
+  description = "Release that the node stays on. null: the node updates itself."
+  type        = string
+  default     = null
+}
+
+variable "internal_domain" {
+  description = "Private DNS domain of the cluster."
+  type        = string
+  default     = ""
+}
+
 variable "architecture" {
   description = "Architecture of the node, x86_64 or arm64. It chooses the agent's archive."
   type        = string

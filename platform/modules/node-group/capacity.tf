@@ -62,3 +62,17 @@ check "size_of_container_networks" {
     ])
   }
 }
+
+locals {
+  small_types = [for name, type in data.aws_ec2_instance_type.this : name if type.memory_size < 1024]
+}
+
+check "memory" {
+  assert {
+    condition = length(local.small_types) == 0
+    error_message = join(" ", [
+      "${var.role} nodes of the type ${join(", ", local.small_types)} have less than 1 GiB of memory, and may not boot.",
+      "Choose a larger type, such as t3.micro.",
+    ])
+  }
+}

@@ -11,6 +11,25 @@ data "aws_autoscaling_groups" "made" {
   }
 }
 
+# The tag FirstOs remembers the system with which a group began. Only nodes of that system can have an agent that
+# does not compare a configuration's system with its own.
+data "aws_autoscaling_groups" "began_with_other_os" {
+  filter {
+    name   = "tag:Cluster"
+    values = [var.cluster_name]
+  }
+
+  filter {
+    name   = "tag:FirstOs"
+    values = [local.other_os]
+  }
+}
+
+locals {
+  other_os = var.os == "flatcar" ? "fedora-coreos" : "flatcar"
+  first_os = contains(data.aws_autoscaling_groups.began_with_other_os.names, local.name) ? local.other_os : var.os
+}
+
 data "aws_launch_template" "made" {
   count = contains(data.aws_autoscaling_groups.made.names, local.name) ? 1 : 0
   name  = local.name

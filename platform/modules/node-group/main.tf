@@ -140,6 +140,11 @@ resource "aws_launch_template" "this" {
     }
 
     precondition {
+      condition     = !startswith(lower(local.chosen_image.name), "${local.other_os}-")
+      error_message = "The image ${local.chosen_image.name} is not an image of ${var.os}. Its nodes would get the configuration of the wrong system. Set os to \"${local.other_os}\", or change image_id."
+    }
+
+    precondition {
       condition     = !local.is_arm || var.agent != null
       error_message = "The agent for Graviton nodes is missing. ${var.instance_type} needs nodes/terraced-arm64.tar.gz, which is part of terrace's packages. Install terrace from a package, then run \"terrace upgrade\"."
     }
@@ -213,12 +218,12 @@ resource "aws_autoscaling_group" "this" {
 
   # The agent reads LaunchImage for its metrics: nodes may not read launch templates.
   dynamic "tag" {
-    for_each = merge(local.node_tags, var.size.automatic ? { Automatic = "true" } : {}, { LaunchImage = local.chosen_image.id })
+    for_each = merge(local.node_tags, var.size.automatic ? { Automatic = "true" } : {}, { LaunchImage = local.chosen_image.id, FirstOs = local.first_os })
 
     content {
       key                 = tag.key
       value               = tag.value
-      propagate_at_launch = !contains(["Automatic", "LaunchImage"], tag.key)
+      propagate_at_launch = !contains(["Automatic", "LaunchImage", "FirstOs"], tag.key)
     }
   }
 

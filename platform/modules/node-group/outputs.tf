@@ -27,3 +27,8 @@ output "architecture" {
   description = "Architecture of new nodes: x86_64 or arm64."
   value       = local.architecture
 }
+
+output "first_os" {
+  description = "Operating system with which the group began."
+  value       = local.first_os
+}

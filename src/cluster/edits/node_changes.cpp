@@ -143,7 +143,13 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
   }
   if (lines.empty()) return {};
   if (rolls) return "\nThese nodes are replaced after the apply, one at a time:\n" + lines + commands;
-  return "\nNew nodes get these changes. Running nodes keep the settings they were launched with:\n" + lines +
+  const bool configures = std::ranges::any_of(changes, [&](const NodeChange& change) {
+    return change.changes_configuration && running_group(groups, change.role) != nullptr;
+  });
+  return "\nNew nodes get these changes. Running nodes keep their image, instance type and disks:\n" + lines +
+         (configures ? "They take a changed configuration at their next boot, unless it is for another system or "
+                       "architecture.\n"
+                     : "") +
          "To replace them after the apply:\n" + commands;
 }
 

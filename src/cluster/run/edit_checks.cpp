@@ -11,6 +11,7 @@
 #include "cluster/etcd/etcd_versions.h"
 #include "cluster/fixed_values.h"
 #include "cluster/may_change.h"
+#include "cluster/node_config/check.h"
 #include "cluster/run/certificate_wait.h"
 #include "cluster/state_values.h"
 #include "lang/members.h"
@@ -126,6 +127,7 @@ Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const
   Diagnostics diagnostics = check_networks(plans);
   diagnostics.append(refuse_renamed_database(plans));
   diagnostics.append(refuse_storage_change(directory.stacks(), plans));
+  diagnostics.append(node_config::check_plans(directory.files, directory.stacks(), plans));
   if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(directory, plans));
   if (!diagnostics.has_errors()) {
     const Result<Diagnostics> names = review_new_names(directory, plans);
@@ -151,7 +153,8 @@ Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const
   }
   std::ranges::move(uses_by_objects(objects, directory.stacks()), std::back_inserter(uses));
   Ordering ordering = order_stacks(plans, directory.stacks().order(), uses);
-  return {std::move(ordering.orders), refuse_conflicts(directory.stacks(), plans, objects, ordering.conflicts)};
+  diagnostics.append(refuse_conflicts(directory.stacks(), plans, objects, ordering.conflicts));
+  return {std::move(ordering.orders), diagnostics};
 }
 
 Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan) {
@@ -162,8 +165,9 @@ Diagnostics check_stack_edit(Directory& directory, const std::string& stack, con
   values.profile = values.text("profile");
   Diagnostics diagnostics = check_identity(directory, values);
   if (diagnostics.has_errors() || plan.mode != plan::Mode::kNormal) return diagnostics;
-  const Checked<StackOrders> orders = order_edits(directory, {{stack, &plan}}, {stack});
-  return orders.diagnostics.has_errors() ? orders.diagnostics : refuse_order(orders.value, stack);
+  Checked<StackOrders> orders = order_edits(directory, {{stack, &plan}}, {stack});
+  if (!orders.diagnostics.has_errors()) orders.diagnostics.append(refuse_order(orders.value, stack));
+  return orders.diagnostics;
 }
 
 }  // namespace terrace::cluster

@@ -35,8 +35,7 @@ constexpr OptInValue kOptInValues[] = {
      "Applications get no backups, and their volumes don't move with a roll. To change that, set backups in "
      "cluster.tfvars."},
     {"internal_domain", "\"@CLUSTER_NAME@.internal\"", "\"cluster.local\"",
-     "The internal domain stays cluster.local, which systemd-resolved can't resolve. To change the domain, set "
-     "internal_domain in cluster.tfvars."},
+     "The internal domain stays cluster.local. To change the domain, set internal_domain in cluster.tfvars."},
 };
 
 // Returns the path of a platform file in a cluster directory.

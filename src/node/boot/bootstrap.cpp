@@ -58,6 +58,16 @@ Applied parse_applied(const std::string& text) {
   return applied;
 }
 
+// An image that is derived from one of the two may have another ID. Its last good configuration then tells.
+std::string system_of_node(FileSystem& files, const std::string& root, const std::string& last_good) {
+  for (std::string line : split(files.read(root + "/etc/os-release").value_or(""), '\n')) {
+    std::erase(line, '"');
+    if (line == "ID=flatcar") return kFlatcar;
+    if (line == "ID=fedora") return kFedoraCoreOs;
+  }
+  return system_of_configuration(files.read(last_good).value_or(""));
+}
+
 }  // namespace
 
 std::string node_configuration_version(const std::string& text) {
@@ -103,6 +113,11 @@ Task<Result<Bootstrap::Source>> Bootstrap::read_source() {
   if (parsed->architecture != kOwnArchitecture)
     co_return Failure{fmt::format("the configuration is for {} nodes. Replace this node with \"terrace roll\"",
                                   to_string(parsed->architecture))};
+  const std::string made_for = system_of_configuration(source.text);
+  const std::string own = system_of_node(effects_.files, root_, kept_path());
+  if (!made_for.empty() && !own.empty() && made_for != own)
+    co_return Failure{fmt::format(
+        "the configuration is for {}, and this node runs {}. Replace this node with \"terrace roll\"", made_for, own)};
   source.configuration = std::move(*parsed);
   co_return source;
 }

@@ -15,6 +15,8 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr const char* kSystemLink = "/etc/terrace/os";
+
 // What is wrong, with its place in the document.
 struct Unusable {
   std::string what;
@@ -114,14 +116,34 @@ ConfiguredUser user_of(const Json& object, const std::string& place) {
   return user;
 }
 
-// The only link that is accepted is the one by which the module node-config names an architecture other than x86-64.
+// The only links that are accepted are those by which the module node-config names the architecture and the system.
 Architecture architecture_in(const Json& storage) {
-  const Json& links = checked_list(storage, "links", "storage");
-  if (links.empty()) return Architecture::kAmd64;
-  const std::optional<Architecture> named = parse_architecture(text_at(links[0], "target"));
-  if (links.size() > 1 || text_at(links[0], "path") != "/etc/terrace/architecture" || !named)
-    refuse_at("storage.links", "it can't be applied to a running node");
-  return *named;
+  Architecture architecture = Architecture::kAmd64;
+  for (const Json& link : checked_list(storage, "links", "storage")) {
+    if (text_at(link, "path") == kSystemLink) continue;
+    const std::optional<Architecture> named = parse_architecture(text_at(link, "target"));
+    if (text_at(link, "path") != "/etc/terrace/architecture" || !named)
+      refuse_at("storage.links", "it can't be applied to a running node");
+    architecture = *named;
+  }
+  return architecture;
+}
+
+std::string linked_system(const Json& document) {
+  for (const Json& link : list_at(object_at(document, "storage"), "links")) {
+    if (text_at(link, "path") == kSystemLink) return text_at(link, "target");
+  }
+  return {};
+}
+
+// Returns the system of which alone the document has a file whose path begins as given.
+std::string system_by_files(const Json& document, std::string_view of_flatcar, std::string_view of_fedora) {
+  const auto has = [&](std::string_view start) {
+    return std::ranges::any_of(list_at(object_at(document, "storage"), "files"),
+                               [&](const Json& file) { return text_at(file, "path").starts_with(start); });
+  };
+  if (has(of_flatcar) == has(of_fedora)) return {};
+  return has(of_flatcar) ? kFlatcar : kFedoraCoreOs;
 }
 
 Json parse_document(const std::string& text) {
@@ -170,6 +192,18 @@ Result<NodeConfiguration> parse_ignition(const std::string& text) {
     return Failure{unusable.what};
   }
   return configuration;
+}
+
+std::string system_of_configuration(const std::string& text) {
+  const Json document = checked_json(text);
+  std::string system = linked_system(document);
+  if (system.empty())
+    system = system_by_files(document, "/etc/flatcar/update.conf", "/etc/zincati/config.d/55-terrace.toml");
+  return system.empty() ? system_by_files(document, "/etc/flatcar/", "/etc/zincati/") : system;
+}
+
+bool links_to_system(const std::string& text) {
+  return !linked_system(checked_json(text)).empty();
 }
 
 Result<std::string> replacement_of(const std::string& user_data) {

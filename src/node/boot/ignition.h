@@ -13,6 +13,10 @@
 
 namespace terrace::node {
 
+// The values of the variable os.
+inline constexpr const char* kFlatcar = "flatcar";
+inline constexpr const char* kFedoraCoreOs = "fedora-coreos";
+
 struct ConfiguredFile {
   std::string path;    // absolute
   std::string source;  // "data:...", "s3://BUCKET/KEY"; empty for an empty file
@@ -47,6 +51,11 @@ struct NodeConfiguration {
 // Disks and file systems are Ignition's alone and are passed over: a change of theirs takes a new node. What else is
 // not understood is an error that names it, so that nothing is taken up by half.
 Result<NodeConfiguration> parse_ignition(const std::string& text);
+
+// Returns the system that a configuration was made for, even if parse_ignition refuses it. Empty if nothing tells.
+std::string system_of_configuration(const std::string& text);
+// Returns whether a link names that system. Agents that don't compare systems refuse such a configuration.
+bool links_to_system(const std::string& text);
 
 // Where a first stage, the user-data, sends for the configuration: its ignition.config.replace.source. Empty where it
 // is the configuration itself.

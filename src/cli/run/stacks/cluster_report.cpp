@@ -197,9 +197,13 @@ int ClusterRun::show_plans(Listing listing) {
   }
   if (flags_.json || context_.json_file) {
     const bool failed = show_json_plans();
-    if (flags_.json) return failed ? 1 : 0;
+    if (flags_.json) {
+      if (!refusal_.empty()) tell(first_stack(), refusal_);
+      return failed ? 1 : 0;
+    }
   }
   for (const std::string& name : selected_) show_plan(name, listing);
+  if (!refusal_.empty()) tell(first_stack(), refusal_);
   const bool failed = plans().size() < selected_.size();
   if (!failed) context_.print(has_changes() ? total_text(context_, plans()) : no_changes_text());
   const std::string costs = !failed && has_changes() ? costs_text() : "";
@@ -258,7 +262,8 @@ bool ClusterRun::write_page(const std::string& path) {
   }
   PageSummary summary;
   summary.region = access_.values().region;
-  summary.diagnostics = refusal_.has_errors() ? refusal_ : data_loss_;
+  summary.diagnostics = refusal_;
+  if (!refusal_.has_errors()) summary.diagnostics.append(data_loss_);
   summary.nodes = node_changes_text_;
   const bool is_planned = plans().size() == selected_.size();
   // Do not wait for an unreachable AWS a second time.

@@ -1,0 +1,155 @@
+#include "cluster/node_config/check.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cluster/node_config/docker_settings.h"
+#include "cluster/node_config/paths.h"
+#include "cluster/node_config/sources.h"
+#include "cluster/node_config/unit_relations.h"
+#include "cluster/node_config/unit_rules.h"
+#include "cluster/node_config/words.h"
+#include "cluster/state_values.h"
+#include "lang/members.h"
+#include "node/boot/ignition.h"
+
+namespace terrace::cluster::node_config {
+
+namespace {
+
+struct PlannedConfiguration {
+  const plan::Plan* plan;
+  std::string role;
+  std::string system;
+  std::string before;
+  std::string after;  // empty if it is not known yet
+  bool is_sensitive;
+};
+
+std::string system_of_plan(const plan::Plan& plan, const std::string& configuration) {
+  const auto os = plan.variables.find("os");
+  if (os != plan.variables.end() && os->second.value.has_content() && os->second.value.type() == lang::Type::string())
+    return os->second.value.as_string();
+  const std::string system = node::system_of_configuration(configuration);
+  return system.empty() ? node::kFlatcar : system;
+}
+
+std::vector<PlannedConfiguration> planned_configurations(const Plans& plans) {
+  std::vector<PlannedConfiguration> found;
+  for (const auto& [stack, plan] : plans) {
+    for (const plan::ResourceChange& change : plan->changes) {
+      const state::ResourceAddress& address = plan->resource_of(change).address;
+      if (address.type != "aws_s3_object" || address.name != "node_config" || change.after.is_null()) continue;
+      const lang::Value after = change.after.without_marks_deep();
+      const std::string key = lang::text_of(after, "key");
+      if (!key.ends_with("/ignition.json")) continue;
+      const std::string content = lang::text_of(after, "content");
+      found.push_back({plan, directory_of(key), system_of_plan(*plan, content),
+                       change.before.is_null() ? "" : lang::text_of(change.before.without_marks_deep(), "content"),
+                       content, any(change.after.marks_deep())});
+    }
+  }
+  return found;
+}
+
+Diagnostics check_content(FileSystem& files, const PlannedConfiguration& planned) {
+  std::vector<Problem> problems;
+  const Entries entries = read_document(planned.after, problems);
+  // Running nodes refuse much that Ignition does. One report is enough.
+  if (std::ranges::count(problems, Severity::kError, &Problem::severity) > 0)
+    std::erase_if(problems, [](const Problem& each) { return each.severity == Severity::kWarning; });
+  check_paths(entries, planned.system, problems);
+  Problems of_units(problems, "A unit would not start on the nodes", "A unit may not work as written");
+  const Units units = read_units(entries, planned.system, of_units);
+  for (const auto& [name, unit] : units) check_unit(unit, entries, planned.system, of_units);
+  check_unit_names(units, of_units);
+  check_unit_order(units, of_units);
+  check_docker_settings(entries, units.at("docker.service"), planned.system, problems);
+
+  const Sources sources(files, planned.role, planned.system);
+  Diagnostics diagnostics = entries.empty() ? Diagnostics() : sources.check_left_out(entries);
+  std::set<std::string> refused;  // one error is enough for a line
+  for (const Problem& problem : problems) {
+    const std::string source = sources.source_of(problem.place, entries);
+    if (!problem.place.path.empty() && refused.contains(source)) continue;
+    const std::string detail =
+        source + ": " + (planned.is_sensitive ? "The cause is hidden, because the text is sensitive." : problem.text);
+    if (problem.severity == Severity::kError) {
+      refused.insert(source);
+      diagnostics.error(problem.summary, detail);
+    } else {
+      diagnostics.warning(problem.summary, detail);
+    }
+  }
+  return diagnostics;
+}
+
+Diagnostics check_system(const PlannedConfiguration& planned) {
+  Diagnostics diagnostics;
+  const std::string before = node::system_of_configuration(planned.before);
+  const std::string after = node::system_of_configuration(planned.after);
+  if (!after.empty() && after != planned.system) {
+    diagnostics.error("The nodes' configuration has the files of another system",
+                      fmt::format("Running {} nodes would take it for one of {}, and refuse it. Move the files of "
+                                  "/etc/flatcar to nodes/flatcar, and those of /etc/zincati to nodes/fedora-coreos.",
+                                  planned.role, after));
+    return diagnostics;
+  }
+  const plan::Plan& plan = *planned.plan;
+  if (before.empty() || before == planned.system || objects_of_type(plan.prior_state, "aws_autoscaling_group").empty())
+    return diagnostics;
+  const bool has_image = std::ranges::any_of(plan.changes, [&](const plan::ResourceChange& change) {
+    const state::ResourceAddress& address = plan.resource_of(change).address;
+    return address.type == "aws_launch_template" && change.action != plan::Action::kNoOp;
+  });
+  if (plan.is_partial() && !has_image) {
+    diagnostics.error("The system of " + planned.role + " cannot change without its image",
+                      fmt::format("New nodes would boot {} with the configuration of {}. Nothing was changed. Run "
+                                  "\"terrace up -roll {}\".",
+                                  before, planned.system, planned.role));
+  } else if (!node::links_to_system(planned.before) && !node::links_to_system(planned.after)) {
+    diagnostics.error("The system of " + planned.role + " cannot change yet",
+                      fmt::format("Its running nodes could take the configuration of {0}, and stop working. Nothing "
+                                  "was changed. Run \"terrace upgrade\" and \"terrace up {1}\" with os = \"{2}\" "
+                                  "first.",
+                                  planned.system, planned.role, before));
+  }
+  return diagnostics;
+}
+
+Diagnostics check_planned(FileSystem& files, const PlannedConfiguration& planned) {
+  Diagnostics diagnostics;
+  if (planned.after.empty()) {
+    diagnostics.warning(
+        "The configuration of " + planned.role + " nodes cannot be checked yet",
+        "It depends on values that only the apply gives. Run \"terrace plan " + planned.role + "\" after the apply.");
+    return diagnostics;
+  }
+  diagnostics.append(check_system(planned));
+  diagnostics.append(check_content(files, planned));
+  return diagnostics;
+}
+
+}  // namespace
+
+Diagnostics check_plans(FileSystem& files, const stacks::StackGraph& stacks, const Plans& plans) {
+  const std::vector<PlannedConfiguration> configurations = planned_configurations(plans);
+  if (configurations.empty()) return {};
+  std::set<std::string> roles(stacks.order().begin(), stacks.order().end());
+  std::set<std::pair<Severity, std::string>> seen;  // roles share files
+  Diagnostics diagnostics;
+  for (const PlannedConfiguration& planned : configurations) {
+    roles.insert(planned.role);
+    Diagnostics found = check_planned(files, planned);
+    for (Diagnostic& each : found.items()) {
+      if (planned.before == planned.after) each.severity = Severity::kWarning;
+      if (seen.emplace(each.severity, each.detail).second) diagnostics.add(std::move(each));
+    }
+  }
+  diagnostics.append(check_source_folders(files, roles));
+  return diagnostics;
+}
+
+}  // namespace terrace::cluster::node_config

@@ -1,0 +1,250 @@
+#include "cluster/node_config/docker_settings.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "cluster/node_config/docker_flags.h"
+#include "cluster/node_config/words.h"
+#include "node/boot/ignition.h"
+
+namespace terrace::cluster::node_config {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kDaemonJson = "/etc/docker/daemon.json";
+constexpr const char* kKeysOfDocker29 = "firewall-backend bridge-accept-fwmark nri-opts";
+
+bool all_are(const Json& values, Json::value_t type) {
+  return std::all_of(values.begin(), values.end(), [&](const Json& each) { return each.type() == type; });
+}
+
+struct KeyType {
+  const char* description;
+  bool (*accepts)(const Json&);
+  const char* keys;
+};
+
+constexpr std::array kKeyTypes = {
+    KeyType{"true or false, without quotes", [](const Json& value) { return value.is_boolean(); },
+            "allow-direct-routing cri-containerd debug experimental icc init ip-forward ip-forward-no-drop ip-masq "
+            "ip6tables iptables ipv6 live-restore no-new-privileges raw-logs rootless selinux-enabled tls tlsverify "
+            "userland-proxy"},
+    KeyType{"a string", [](const Json& value) { return value.is_string(); },
+            "bip bip6 bridge bridge-accept-fwmark cgroup-parent containerd containerd-namespace "
+            "containerd-plugins-namespace data-root default-cgroupns-mode default-gateway default-gateway-v6 "
+            "default-ipc-mode default-runtime exec-root firewall-backend fixed-cidr fixed-cidr-v6 group "
+            "host-gateway-ip http-proxy https-proxy init-path ip log-driver log-format log-level metrics-addr "
+            "min-api-version no-proxy pidfile seccomp-profile storage-driver swarm-default-advertise-addr tlscacert "
+            "tlscert tlskey userland-proxy-path userns-remap"},
+    KeyType{"a whole number that is not negative", [](const Json& value) { return value.is_number_unsigned(); },
+            "max-concurrent-downloads max-concurrent-uploads max-download-attempts mtu network-control-plane-mtu"},
+    KeyType{"a whole number", [](const Json& value) { return value.is_number_integer(); },
+            "cpu-rt-period cpu-rt-runtime shutdown-timeout"},
+    KeyType{"a size such as \"64M\"", [](const Json& value) { return value.is_string(); }, "default-shm-size"},
+    KeyType{"a list of strings",
+            [](const Json& value) { return value.is_array() && all_are(value, Json::value_t::string); },
+            "allow-nondistributable-artifacts authorization-plugins cdi-spec-dirs dns dns-opts dns-search exec-opts "
+            "host-gateway-ips hosts insecure-registries labels node-generic-resources registry-mirrors storage-opts"},
+    KeyType{"a list of objects",
+            [](const Json& value) { return value.is_array() && all_are(value, Json::value_t::object); },
+            "default-address-pools"},
+    KeyType{"an object whose values are all in quotes",
+            [](const Json& value) { return value.is_object() && all_are(value, Json::value_t::string); },
+            "log-opts proxies"},
+    KeyType{"an object whose values are true or false",
+            [](const Json& value) { return value.is_object() && all_are(value, Json::value_t::boolean); }, "features"},
+    KeyType{"an object of objects",
+            [](const Json& value) { return value.is_object() && all_are(value, Json::value_t::object); },
+            "builder default-network-opts default-ulimits runtimes"},
+    KeyType{"an object", [](const Json& value) { return value.is_object(); }, "nri-opts"}};
+
+// For a string, or each string of a list.
+struct ValueRule {
+  const char* keys;
+  const char* pattern;  // IP stands for an IPv4 or IPv6 address
+  const char* description;
+};
+
+constexpr std::array kValueRules = {
+    ValueRule{"log-level", "(?i)|trace|debug|info|warn|warning|error|fatal|panic", "debug, info, warn, error or fatal"},
+    ValueRule{"log-format", "|text|json", "text or json"},
+    ValueRule{"default-cgroupns-mode", "|host|private", "host or private"},
+    ValueRule{"default-ipc-mode", "|shareable|private", "shareable or private"},
+    ValueRule{"firewall-backend", "|iptables|nftables", "iptables or nftables"},
+    ValueRule{"dns host-gateway-ips", "IP", "an IP address"},
+    ValueRule{"ip default-gateway default-gateway-v6 host-gateway-ip", "|IP", "an IP address"},
+    ValueRule{"bip bip6 fixed-cidr fixed-cidr-v6", R"(|IP/\d{1,3})", "an address with a prefix, as in 172.30.0.1/16"},
+    ValueRule{"dns-search", R"([.]|[\w.-]*[A-Za-z][\w.-]*)", "a domain"},
+    ValueRule{"labels exec-opts storage-opts node-generic-resources", ".+=.*", "NAME=VALUE"},
+    ValueRule{"registry-mirrors", R"(https?://[^\s@?#]+)", "a URL that begins with https://"},
+    ValueRule{"insecure-registries", R"((https?://)?([\w.-]+|\[IP\])(:\d{1,5})?|IP/\d{1,3})", "HOST:PORT"},
+    ValueRule{"hosts", R"((tcp|unix|fd)://.*|[\w.-]*(:\d+)?)", "an address that begins with unix:// or tcp://"},
+    ValueRule{"metrics-addr", R"(|.*:\d+)", "an address with a port, as in 127.0.0.1:9323"},
+    ValueRule{"default-shm-size", R"((?i)\d+([.]\d+)? ?[kmgtp]?i?b?)", "a size such as 64M"},
+    ValueRule{"data-root exec-root userland-proxy-path", "|/.*", "an absolute path"}};
+
+bool fits(const std::string& text, const ValueRule& rule) {
+  constexpr const char* kAddress = R"((((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)[.]){3}(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)|)"
+                                   R"([[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*))";
+  std::string pattern = rule.pattern;
+  for (size_t at = pattern.find("IP"); at != std::string::npos; at = pattern.find("IP"))
+    pattern.replace(at, 2, kAddress);
+  return matches(text, pattern);
+}
+
+// Returns the key of daemon.json that sets the same as a flag, if the names differ by more than a plural's s.
+std::string key_of_flag(const std::string& flag) {
+  if (flag == "add-runtime") return "runtimes";
+  return flag.ends_with("registry") ? flag.substr(0, flag.size() - 1) + "ies" : flag;
+}
+
+class DaemonCheck {
+ public:
+  DaemonCheck(std::string text, std::vector<Problem>& all)
+      : text_(std::move(text)),
+        settings_(trim(text_).empty() ? Json::object() : checked_json(text_)),
+        problems_(all, "Docker would not work on the nodes", "Docker may not work on the nodes") {}
+
+  // Returns whether all keys are known and have values of their types.
+  bool check_keys(const std::string& system) {
+    if (!settings_.is_object()) {
+      problems_.error({kDaemonJson, line_of_syntax_error()},
+                      "The file is not a valid JSON object. Look for a comment, or a missing or trailing comma.");
+      return false;
+    }
+    bool are_valid = true;
+    for (const auto& item : settings_.items()) are_valid = check_key(item.key(), item.value(), system) && are_valid;
+    return are_valid;
+  }
+
+  void check_flags(const std::map<std::string, std::string>& flags) {
+    for (const auto& [flag, value] : flags) {
+      for (const std::string& key : {key_of_flag(flag), flag + "s"}) {
+        if (settings_.contains(key))
+          error(key, fmt::format("docker.service also sets \"{}\", with the flag --{}. Remove the key.", key, flag));
+      }
+    }
+  }
+
+  void check_logging(const std::string& driver_of_flag) {
+    std::string driver = settings_.contains("log-driver") ? text_at(settings_, "log-driver") : driver_of_flag;
+    if (driver.empty()) driver = "json-file";
+    const bool writes_files = is_one_of(driver, "json-file local");
+    if (!writes_files && !is_one_of(driver, "none journald syslog gelf fluentd awslogs splunk gcplogs"))
+      return problems_.warning(place_of("log-driver"), "Docker has no log driver " + driver + ". Check the name.");
+    for (const auto& [option, value] : object_at(settings_, "log-opts").items()) {
+      const bool is_of_files = is_one_of(option, "max-size max-file compress");
+      const bool is_general = option.starts_with("cache-") ||
+                              is_one_of(option, "mode max-buffer-size tag labels labels-regex env env-regex");
+      const bool is_own = writes_files ? is_of_files : !is_of_files && driver != "journald";
+      if (!is_general && !is_own && driver != "none")
+        error(option, fmt::format("The log driver {} has no option \"{}\". Remove it.", driver, option));
+      if (option == "max-size" && !matches(value, R"((?i)-1|\d+([.]\d+)? ?[kmgtp]?i?b?)"))
+        error(option, "\"max-size\" is not a size. Write it as in \"10m\".");
+      if (option == "max-file" && !matches(value, R"([1-9]\d*)"))
+        error(option, "\"max-file\" is not a positive number. Write it as in \"3\".");
+    }
+  }
+
+  void check_combinations(bool has_swarm, bool has_flag_for_runtime) {
+    if (has_swarm && flag_at(settings_, "live-restore"))
+      error("live-restore", "With \"live-restore\", a node cannot join the swarm. Remove the key.");
+    if (has_swarm && text_at(settings_, "firewall-backend") == "nftables")
+      error("firewall-backend", "With nftables, a node cannot join the swarm. Remove the key.");
+    if (!text_at(settings_, "bip").empty() && !text_at(settings_, "bridge").empty())
+      error("bip", "\"bip\" and \"bridge\" exclude each other. Remove one of them.");
+    if (object_at(settings_, "runtimes").contains("runc"))
+      error("runtimes", "The name runc is reserved. Give the runtime another name.");
+    const std::string runtime = text_at(settings_, "default-runtime");
+    if (!matches(runtime, "|runc|.+[.].+") && !object_at(settings_, "runtimes").contains(runtime) &&
+        !(has_flag_for_runtime && runtime == "nvidia"))
+      error("default-runtime", "Docker has no runtime " + runtime + ". Add it to \"runtimes\".");
+    for (const Json& pool : list_at(settings_, "default-address-pools")) {
+      if (!matches(text_at(pool, "base"), R"([[:xdigit:]:.]+/\d+)") || !pool.value("size", Json()).is_number_unsigned())
+        error("default-address-pools", R"(A pool is invalid. Write it as in {"base": "172.30.0.0/16", "size": 24}.)");
+    }
+    for (const Json& limit : object_at(settings_, "default-ulimits")) {
+      if (!limit.value("Soft", Json(0)).is_number_integer() || !limit.value("Hard", Json(0)).is_number_integer())
+        error("default-ulimits", "A limit is not a number. Write Soft and Hard without quotes.");
+    }
+    for (const auto& item : object_at(settings_, "proxies").items()) {
+      if (!is_one_of(item.key(), "http-proxy https-proxy no-proxy"))
+        error(item.key(), "\"proxies\" has no key \"" + item.key() + "\". Write http-proxy, https-proxy or no-proxy.");
+    }
+  }
+
+ private:
+  size_t line_at(size_t offset) const {
+    return 1 + static_cast<size_t>(std::ranges::count(std::string_view(text_).substr(0, offset), '\n'));
+  }
+
+  size_t line_of_syntax_error() const {
+    try {
+      return Json::parse(text_).is_object() ? 0 : 1;
+    } catch (const Json::parse_error& error) {
+      return line_at(std::min(error.byte, text_.size()) - 1);
+    } catch (const Json::exception&) {
+      return 0;
+    }
+  }
+
+  Place place_of(const std::string& key) const {
+    const size_t at = text_.find('"' + key + '"');
+    return {kDaemonJson, at == std::string::npos ? 0 : line_at(at)};
+  }
+
+  void error(const std::string& key, std::string text) { problems_.error(place_of(key), std::move(text)); }
+
+  bool check_key(const std::string& key, const Json& value, const std::string& system) {
+    const auto* type = std::ranges::find_if(kKeyTypes, [&](const KeyType& each) { return is_one_of(key, each.keys); });
+    if (type == kKeyTypes.end()) {
+      std::string known;
+      for (const KeyType& each : kKeyTypes) known.append(each.keys).append(" ");
+      error(key,
+            fmt::format("Docker has no setting \"{}\". {}", key, spelling_advice(key, words_of(known), "Remove it.")));
+      return false;
+    }
+    if (system != node::kFedoraCoreOs && is_one_of(key, kKeysOfDocker29))
+      error(key, fmt::format("\"{}\" needs Docker 29, and Flatcar has Docker 28. Remove it.", key));
+    if (value.is_null()) return true;
+    if (!type->accepts(value)) {
+      error(key, fmt::format("\"{}\" has a value of the wrong type. Write {}.", key, type->description));
+      return false;
+    }
+    for (const ValueRule& rule : kValueRules) {
+      if (!is_one_of(key, rule.keys)) continue;
+      // A string is a range of itself.
+      for (const Json& each : value) {
+        if (!fits(each, rule))
+          error(key, fmt::format("{} is not valid for \"{}\". Write {}.", json_text(each), key, rule.description));
+      }
+    }
+    return true;
+  }
+
+  std::string text_;
+  Json settings_;
+  Problems problems_;
+};
+
+}  // namespace
+
+void check_docker_settings(const Entries& entries, const Unit& docker, const std::string& system,
+                           std::vector<Problem>& all) {
+  DaemonCheck check(text_in(entries, kDaemonJson), all);
+  if (!check.check_keys(system)) return;
+  const std::map<std::string, std::string> flags = docker_flags(docker, entries);
+  check.check_flags(flags);
+  check.check_logging(flags.contains("log-driver") ? flags.at("log-driver") : "");
+  const bool has_swarm = !text_at(checked_json(text_in(entries, "/etc/terrace/node.json")), "containers").empty();
+  check.check_combinations(has_swarm, flags.contains("add-runtime"));
+}
+
+}  // namespace terrace::cluster::node_config
