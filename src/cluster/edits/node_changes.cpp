@@ -147,8 +147,7 @@ std::string node_changes_text(const std::vector<NodeChange>& changes, const std:
     return change.changes_configuration && running_group(groups, change.role) != nullptr;
   });
   return "\nNew nodes get these changes. Running nodes keep their image, instance type and disks:\n" + lines +
-         (configures ? "They take a changed configuration at their next boot, unless it is for another system or "
-                       "architecture.\n"
+         (configures ? "They take a new configuration at their next boot, if it is for their system and architecture.\n"
                      : "") +
          "To replace them after the apply:\n" + commands;
 }

@@ -19,7 +19,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr const char* kDaemonJson = "/etc/docker/daemon.json";
-constexpr const char* kKeysOfDocker29 = "firewall-backend bridge-accept-fwmark nri-opts";
+constexpr const char* kKeysOfDocker29 = "firewall-backend bridge-accept-fwmark min-api-version nri-opts";
 
 bool all_are(const Json& values, Json::value_t type) {
   return std::all_of(values.begin(), values.end(), [&](const Json& each) { return each.type() == type; });
@@ -44,7 +44,8 @@ constexpr std::array kKeyTypes = {
             "min-api-version no-proxy pidfile seccomp-profile storage-driver swarm-default-advertise-addr tlscacert "
             "tlscert tlskey userland-proxy-path userns-remap"},
     KeyType{"a whole number that is not negative", [](const Json& value) { return value.is_number_unsigned(); },
-            "max-concurrent-downloads max-concurrent-uploads max-download-attempts mtu network-control-plane-mtu"},
+            "max-concurrent-downloads max-concurrent-uploads max-download-attempts mtu network-control-plane-mtu "
+            "network-diagnostic-port"},
     KeyType{"a whole number", [](const Json& value) { return value.is_number_integer(); },
             "cpu-rt-period cpu-rt-runtime shutdown-timeout"},
     KeyType{"a size such as \"64M\"", [](const Json& value) { return value.is_string(); }, "default-shm-size"},
@@ -82,7 +83,9 @@ constexpr std::array kValueRules = {
     ValueRule{"ip default-gateway default-gateway-v6 host-gateway-ip", "|IP", "an IP address"},
     ValueRule{"bip bip6 fixed-cidr fixed-cidr-v6", R"(|IP/\d{1,3})", "an address with a prefix, as in 172.30.0.1/16"},
     ValueRule{"dns-search", R"([.]|[\w.-]*[A-Za-z][\w.-]*)", "a domain"},
-    ValueRule{"labels exec-opts storage-opts node-generic-resources", ".+=.*", "NAME=VALUE"},
+    ValueRule{"labels storage-opts", ".+=.*", "NAME=VALUE"},
+    ValueRule{"node-generic-resources", "[^=]+=[^=]+", "NAME=VALUE"},
+    ValueRule{"exec-opts", "(?i)native[.]cgroupdriver=(systemd|cgroupfs)", "native.cgroupdriver=systemd"},
     ValueRule{"registry-mirrors", R"(https?://[^\s@?#]+)", "a URL that begins with https://"},
     ValueRule{"insecure-registries", R"((https?://)?([\w.-]+|\[IP\])(:\d{1,5})?|IP/\d{1,3})", "HOST:PORT"},
     ValueRule{"hosts", R"((tcp|unix|fd)://.*|[\w.-]*(:\d+)?)", "an address that begins with unix:// or tcp://"},
@@ -153,7 +156,7 @@ class DaemonCheck {
     }
   }
 
-  void check_combinations(bool has_swarm, bool has_flag_for_runtime) {
+  void check_combinations(bool has_swarm, const std::map<std::string, std::string>& flags) {
     if (has_swarm && flag_at(settings_, "live-restore"))
       error("live-restore", "With \"live-restore\", a node cannot join the swarm. Remove the key.");
     if (has_swarm && text_at(settings_, "firewall-backend") == "nftables")
@@ -164,15 +167,37 @@ class DaemonCheck {
       error("runtimes", "The name runc is reserved. Give the runtime another name.");
     const std::string runtime = text_at(settings_, "default-runtime");
     if (!matches(runtime, "|runc|.+[.].+") && !object_at(settings_, "runtimes").contains(runtime) &&
-        !(has_flag_for_runtime && runtime == "nvidia"))
+        !(flags.contains("add-runtime") && runtime == "nvidia"))
       error("default-runtime", "Docker has no runtime " + runtime + ". Add it to \"runtimes\".");
+    if (settings_.contains("host-gateway-ip") && settings_.contains("host-gateway-ips"))
+      error("host-gateway-ip", "\"host-gateway-ips\" replaces \"host-gateway-ip\". Remove one of them.");
+    const bool has_tls = flag_at(settings_, "tls") || flag_at(settings_, "tlsverify");
+    if (has_tls && !flags.contains("tlscert") && (!settings_.contains("tlscert") || !settings_.contains("tlskey")))
+      error("tls", "TLS needs a certificate and its key. Add \"tlscert\" and \"tlskey\".");
+  }
+
+  void check_nested_values() {
+    for (const Json& label : list_at(settings_, "labels")) {
+      if (matches(label, "(?i)(com[.]docker|io[.]docker|org[.]dockerproject)[.=].*"))
+        error("labels", "The label " + json_text(label) + " has a name that Docker reserves. Rename it.");
+    }
+    for (const Json& runtime : object_at(settings_, "runtimes")) {
+      if (!runtime.value("path", Json("")).is_string() || !runtime.value("runtimeArgs", Json::array()).is_array())
+        error("runtimes", "A runtime is invalid. Give it a string as \"path\", and a list as \"runtimeArgs\".");
+    }
+    for (const Json& options : object_at(settings_, "default-network-opts")) {
+      if (!all_are(options, Json::value_t::string))
+        error("default-network-opts", "A network's option is not a string. Put its value in quotes.");
+    }
     for (const Json& pool : list_at(settings_, "default-address-pools")) {
-      if (!matches(text_at(pool, "base"), R"([[:xdigit:]:.]+/\d+)") || !pool.value("size", Json()).is_number_unsigned())
+      if (!matches(text_at(pool, "base"), R"([\d.]+/([12]?\d|3[0-2])|[[:xdigit:]]*:[[:xdigit:]:]+/\d{1,3})") ||
+          !pool.value("size", Json()).is_number_unsigned())
         error("default-address-pools", R"(A pool is invalid. Write it as in {"base": "172.30.0.0/16", "size": 24}.)");
     }
     for (const Json& limit : object_at(settings_, "default-ulimits")) {
-      if (!limit.value("Soft", Json(0)).is_number_integer() || !limit.value("Hard", Json(0)).is_number_integer())
-        error("default-ulimits", "A limit is not a number. Write Soft and Hard without quotes.");
+      if (!limit.value("Name", Json("")).is_string() || !limit.value("Soft", Json(0)).is_number_integer() ||
+          !limit.value("Hard", Json(0)).is_number_integer())
+        error("default-ulimits", "A limit is invalid. Write Name in quotes, and Soft and Hard without.");
     }
     for (const auto& item : object_at(settings_, "proxies").items()) {
       if (!is_one_of(item.key(), "http-proxy https-proxy no-proxy"))
@@ -213,7 +238,7 @@ class DaemonCheck {
     }
     if (system != node::kFedoraCoreOs && is_one_of(key, kKeysOfDocker29))
       error(key, fmt::format("\"{}\" needs Docker 29, and Flatcar has Docker 28. Remove it.", key));
-    if (value.is_null()) return true;
+    if (value.is_null() && !is_one_of(key, "default-shm-size proxies")) return true;
     if (!type->accepts(value)) {
       error(key, fmt::format("\"{}\" has a value of the wrong type. Write {}.", key, type->description));
       return false;
@@ -244,7 +269,8 @@ void check_docker_settings(const Entries& entries, const Unit& docker, const std
   check.check_flags(flags);
   check.check_logging(flags.contains("log-driver") ? flags.at("log-driver") : "");
   const bool has_swarm = !text_at(checked_json(text_in(entries, "/etc/terrace/node.json")), "containers").empty();
-  check.check_combinations(has_swarm, flags.contains("add-runtime"));
+  check.check_combinations(has_swarm, flags);
+  check.check_nested_values();
 }
 
 }  // namespace terrace::cluster::node_config

@@ -17,7 +17,9 @@ constexpr size_t kDeepestFolder = 40;  // ends a loop of links
 
 // Returns whether a part of the path looks like the work of an editor or a file manager.
 bool is_hidden(const std::string& path) {
-  return matches(path, "(?i).*/([.#][^/]*|[^/]*~|(eh)?thumbs[.]db|desktop[.]ini|__MACOSX|__pycache__)(/.*)?");
+  return matches(path,
+                 "(?i).*/([.#][^/]*|[^/]*(~|___|:Zone[.]Identifier)|(eh)?thumbs[.]db|desktop[.]ini|Icon\r|4913|"
+                 "__MACOSX|__pycache__)(/.*)?");
 }
 
 std::vector<std::string> files_below(FileSystem& files, const std::string& folder, size_t depth = 0) {

@@ -18,7 +18,7 @@ constexpr const char* kCommandKeys =
     "ExecCondition ExecStartPre ExecStart ExecStartPost ExecReload ExecReloadPost ExecStopPre ExecStop ExecStopPost";
 constexpr const char* kServiceTypes = "simple exec forking oneshot dbus notify notify-reload idle";
 constexpr const char* kRestarts = "no always on-success on-failure on-abnormal on-abort on-watchdog";
-constexpr const char* kTimerSpans = "OnActiveSec OnBootSec OnStartupSec OnUnitActiveSec OnUnitInactiveSec";
+constexpr const char* kTimerKeys = "OnCalendar OnActiveSec OnBootSec OnStartupSec OnUnitActiveSec OnUnitInactiveSec";
 constexpr const char* kWatchedPaths = "PathExists PathExistsGlob PathChanged PathModified DirectoryNotEmpty";
 
 // A specifier may stand for the beginning of a path.
@@ -62,6 +62,7 @@ std::string expected_value(const Setting& setting) {
   if (section == "Service" && key == "Type") return one_of(kServiceTypes);
   if (key == "Restart") return one_of(kRestarts);
   if (key == "KillMode") return one_of("control-group mixed process none");
+  if (is_one_of(key, kTimerKeys) && value.find('%') != std::string::npos) return {};
   if (takes_boolean(key) && !boolean_of(value)) return "yes or no";
   if (key == "OnCalendar" && !is_calendar(value)) return "a time such as daily or \"Mon *-*-* 03:00\"";
   if (key.ends_with("Sec") && !key.starts_with("IODevice") && !is_time_span(value) && value != "off")
@@ -105,9 +106,13 @@ Setting last_valid(const Unit& unit, const char* key) {
   return settings.empty() ? Setting{"", key, "", unit.place} : settings.back();
 }
 
-bool has_any(const Unit& unit, const char* keys) {
-  return std::ranges::any_of(words_of(keys),
-                             [&](const std::string& key) { return !last_valid(unit, key.c_str()).value.empty(); });
+// `keys` fill one list, which an empty value of any of them clears.
+bool has_any(const Unit& unit, std::string_view keys) {
+  bool has = false;
+  for (const Setting& setting : unit.settings) {
+    if (is_one_of(setting.key, keys)) has = !setting.value.empty() && (has || expected_value(setting).empty());
+  }
+  return has;
 }
 
 void check_service(const Unit& unit, Problems& problems) {
@@ -160,7 +165,7 @@ void check_unit(const Unit& unit, const Entries& entries, const std::string& sys
   const std::string type = type_of_unit(unit.name);
   if (type == "service") check_service(unit, problems);
   if (is_one_of(type, "mount automount swap")) check_mount(unit, system, problems);
-  if (type == "timer" && !has_any(unit, kTimerSpans) && !has_any(unit, "OnCalendar OnClockChange OnTimezoneChange"))
+  if (type == "timer" && !has_any(unit, kTimerKeys) && !has_any(unit, "OnClockChange OnTimezoneChange"))
     problems.error(unit.last("OnCalendar").place,
                    "The timer has no valid time. Write one as in \"OnCalendar=*-*-* 03:00\", not as for cron.");
   if (type == "path" && !has_any(unit, kWatchedPaths))

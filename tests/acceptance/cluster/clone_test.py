@@ -184,7 +184,10 @@ class CloneTest(unittest.TestCase):
         for folder in ("common/files/etc", "flatcar/files", "worker/units"):
             for name in STRAYS:
                 write(self.bob.directory / "nodes" / folder / name, "${ not a template\n")
-        self.assertNotIn("Warning", self.bob.plans_no_change("-only worker"))
+        # Only names that a person may have chosen get a warning.
+        warned = re.findall(r"nodes/worker/units/(.+?): ", flowing(self.bob.plans_no_change("-only worker")))
+        chosen = [name for name in STRAYS if re.fullmatch(r"(motd[. ]|a).*", name)]
+        self.assertEqual(sorted(warned), sorted(chosen))
 
     def test_a_clone_names_an_ignored_file_that_was_applied(self) -> None:
         path = "nodes/worker/files/etc/ssl/company.pem"

@@ -62,7 +62,8 @@ class Images(cluster.AppliedCase):
 
     def test_an_image_that_was_asked_for_stays_whatever_its_age(self):
         self.has_next, self.days = True, 300
-        self.plan("-var=os_version=4593.2.4", code=0)
+        # The pin changes only the configuration.
+        self.assertNotIn("aws_launch_template", self.plan("-var=os_version=4593.2.4", code=2))
         self.plan(f"-var=image_id={FIRST}", code=0)
         self.is_withdrawn, self.has_next = True, False
         output = " ".join(self.plan("-var=os_version=4593.2.4", code=1).split())

@@ -92,7 +92,9 @@ class Checks(Case):
     def test_the_flags_of_docker_are_those_of_its_effective_unit(self) -> None:
         put(self.cluster.directory, {DAEMON_JSON: '{\n"selinux-enabled": false,\n"mtu": 1400\n}\n'})
         self.assertEqual(self.plan(expect=1), {("error", f"{DAEMON_JSON}:2")})
-        put(self.cluster.directory, {"worker/units/docker.service.d/a.conf": "[Service]\nEnvironment=DOCKER_SELINUX=\n"})
+        put(
+            self.cluster.directory, {"worker/units/docker.service.d/a.conf": "[Service]\nEnvironment=DOCKER_SELINUX=\n"}
+        )
         self.assertEqual(self.plan(), set())
         self.assertEqual(self.plan("-var=flannel_network=10.99.0.0/16", expect=1), {("error", f"{DAEMON_JSON}:3")})
         put(self.cluster.directory, {DAEMON_JSON: '{"log-driver": "journald",\n"log-opts": {"max-size": "1m"}}'})

@@ -28,6 +28,7 @@ SETTINGS: dict[str, list[Any]] = {
     "log-level": ["warn", "debug"],
     "log-opts": [{"max-size": "50m", "max-file": "2"}],
     "mtu": [1400],
+    "exec-opts": [["native.cgroupdriver=systemd"]],
     "bip": ["172.30.0.1/16"],
     "features": [{"containerd-snapshotter": False}],
     "registry-mirrors": [["https://mirror.example.com"]],
@@ -40,7 +41,7 @@ SETTINGS: dict[str, list[Any]] = {
     "metrics-addr": ["127.0.0.1:9323"],
     "proxies": [{"no-proxy": "example.com"}],
 }
-OTHER_KEYS = ["selinux-enabled", "hosts", "containerd", "runtimes", "init-path", "graph", "log-opt", "Debug", "ip"]
+OTHER_KEYS = ["selinux-enabled", "hosts", "containerd", "runtimes", "init-path", "graph", "log-opt", "Debug", "tls"]
 OTHER_VALUES = [True, "true", "x", "", -1, 1.5, 3, [], ["x"], [1], {}, {"x": 1}, {"x": "y"}, None, "/usr/bin/true"]
 
 
