@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "lab/control_groups.h"
+#include "lab/emulator.h"
 #include "lab/loop_device.h"
 #include "node/runtime/supervisor.h"
 
@@ -49,7 +50,7 @@ class BootingMachine : public WiredMachine {
     if (!up()) return Failure{name() + " is down."};
     std::vector<std::string> command = shell();
     command.insert(command.begin(), {"timeout", "--signal=KILL", "20"});
-    command.insert(command.end(), {"touch", "/run/reboot-required"});
+    command.insert(command.end(), {"touch", update_marker()});
     node::ChildProcess request(effects().loop, std::move(command));
     const Status<> started = request.launch();
     if (!started.ok() || request.wait() == 0) return started;
@@ -59,12 +60,15 @@ class BootingMachine : public WiredMachine {
   std::string disk() const final { return path_of(kDiskNames.at("data")); }
 
  protected:
-  BootingMachine(const Placement& place, NodeOptions options, Duration poll_interval, Duration poll_timeout)
-      : WiredMachine(place, {Wiring::kRouted, guest_health_url(place.instance), poll_interval, poll_timeout}),
+  BootingMachine(const Placement& place, NodeOptions options, Wiring wiring, Duration poll_interval,
+                 Duration poll_timeout)
+      : WiredMachine(place, {wiring, guest_health_url(place.instance), poll_interval, poll_timeout}),
         options_(std::move(options)) {}
 
   // Sets the script, and adds the variables that only it needs. `disks` are the attached ones, in their order.
   virtual Status<> prepare_script(const std::vector<std::string>& disks, Contained* process) = 0;
+  // Returns the file that says that an update of the system is staged.
+  virtual std::string update_marker() const { return "/run/reboot-required"; }
   // Lets go of a disk's file before it is removed.
   virtual void release(const std::string& /*disk*/) {}
 
@@ -103,7 +107,7 @@ class BootingMachine : public WiredMachine {
 class Container final : public BootingMachine {
  public:
   Container(const Placement& place, const NodeOptions& options)
-      : BootingMachine(place, options, Duration(0), std::chrono::seconds(2)) {}
+      : BootingMachine(place, options, Wiring::kRouted, Duration(0), std::chrono::seconds(2)) {}
   ~Container() override {
     kill();
     forget_containers(instance().id);
@@ -134,7 +138,12 @@ class Container final : public BootingMachine {
     process->arguments = {script("start-container")};
     process->environment.push_back(fmt::format("LOOPS={}", fmt::join(numbers, " ")));
     process->environment.push_back("CGROUP=" + control_group_of_container(instance().id));
+    process->environment.emplace_back(is_fedora() ? "SHAPE=fedora-coreos" : "SHAPE=flatcar");
     return {};
+  }
+  bool is_fedora() const { return instance().image == kFedoraImage; }
+  std::string update_marker() const override {
+    return is_fedora() ? "/run/ostree/staged-deployment" : BootingMachine::update_marker();
   }
   void release(const std::string& disk) override { loops_.erase(disk); }
 
@@ -145,7 +154,8 @@ class VirtualMachine final : public BootingMachine {
  public:
   // Under software emulation, each request costs the guest much of its time.
   VirtualMachine(const Placement& place, const NodeOptions& options)
-      : BootingMachine(place, options, std::chrono::seconds(options.kvm ? 0 : 3), std::chrono::seconds(5)) {}
+      : BootingMachine(place, options, Wiring::kRoutedMachine, std::chrono::seconds(options.kvm ? 0 : 3),
+                       std::chrono::seconds(5)) {}
 
   Status<> set_clock(Duration ahead) override {
     ahead_ = ahead;

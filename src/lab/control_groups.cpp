@@ -1,6 +1,7 @@
 #include "lab/control_groups.h"
 
 #include <filesystem>
+#include <fstream>
 #include <vector>
 
 namespace terrace::lab {
@@ -24,6 +25,10 @@ void remove_control_group(const std::filesystem::path& group) {
   std::filesystem::remove(group, error);
 }
 
+bool set(const std::filesystem::path& file, const std::string& value) {
+  return static_cast<bool>(std::ofstream(file) << value << std::flush);
+}
+
 }  // namespace
 
 std::string control_group_of_engine(const std::string& instance) {
@@ -32,6 +37,27 @@ std::string control_group_of_engine(const std::string& instance) {
 
 std::string control_group_of_container(const std::string& instance) {
   return "/terrace-lab-" + instance;
+}
+
+Result<std::string> limit_memory(const std::string& instance, int mib) {
+  std::error_code error;
+  const bool is_v2 = std::filesystem::exists("/sys/fs/cgroup/cgroup.controllers", error);
+  const std::filesystem::path root = is_v2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
+  const std::filesystem::path group = root.string() + control_group_of_engine(instance);
+  // In v2, a group that has groups can't have processes.
+  const std::filesystem::path processes = group / "system";
+  const std::string bytes = std::to_string(int64_t{mib} << 20);
+  bool done = std::filesystem::exists(root / "cgroup.procs", error);
+  if (done) std::filesystem::create_directories(processes, error);
+  if (is_v2) {
+    for (const auto& parent : {root, group.parent_path()})
+      done = done && set(parent / "cgroup.subtree_control", "+memory");
+  }
+  if (!done || error || !set(group / (is_v2 ? "memory.max" : "memory.limit_in_bytes"), bytes))
+    return Failure{"cannot limit the memory of " + group.string() + ". -memory needs the memory controller of cgroups"};
+  // A kernel that does not account for swap lacks these files.
+  set(group / (is_v2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes"), is_v2 ? "0" : bytes);
+  return (processes / "cgroup.procs").string();
 }
 
 void forget_containers(const std::string& instance) {

@@ -3,12 +3,17 @@
 
 #include <string>
 
+#include "base/result.h"
+
 namespace terrace::lab {
 
 // Returns the group under which the Docker Engine of a plain node creates those of its containers.
 std::string control_group_of_engine(const std::string& instance);
 // Returns the group of a node that runs under systemd-nspawn.
 std::string control_group_of_container(const std::string& instance);
+
+// Limits the memory of a plain node's group, without swap. Returns the file through which a process joins it.
+Result<std::string> limit_memory(const std::string& instance, int mib);
 
 // Removes the groups of a node that has ended.
 void forget_containers(const std::string& instance);

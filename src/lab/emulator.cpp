@@ -8,14 +8,20 @@ namespace terrace::lab {
 
 namespace {
 
-// Returns the description of an image. A new lab runs image 0, and can be rolled to image 1.
-std::string image(int number) {
-  return fmt::format(R"({{"ami_id": "ami-0123456789abcdef{0}", "name": "Flatcar-stable-lab{0}-hvm",
-  "description": "The lab's nodes", "owner_id": "075585003325", "public": true, "architecture": "x86_64",
+std::string image(std::string_view id, std::string_view owner, std::string_view name) {
+  return fmt::format(R"({{"ami_id": "{0}", "name": "{2}",
+  "description": "The lab's nodes", "owner_id": "{1}", "public": true, "architecture": "x86_64",
   "virtualization_type": "hvm", "hypervisor": "xen", "state": "available", "image_type": "machine",
-  "image_location": "075585003325/Flatcar-stable-lab{0}-hvm", "root_device_type": "ebs", "root_device_name": "/dev/xvda",
+  "image_location": "{1}/{2}", "root_device_type": "ebs", "root_device_name": "/dev/xvda",
   "sriov": "simple"}})",
-                     number);
+                     id, owner, name);
+}
+
+// Flatcar has a second image, to which a lab can be rolled.
+std::string images() {
+  return fmt::format("[{}, {}, {}]\n", image(kFlatcarImage, "075585003325", "Flatcar-stable-lab0-hvm"),
+                     image("ami-0123456789abcdef1", "075585003325", "Flatcar-stable-lab1-hvm"),
+                     image(kFedoraImage, "125523088429", "fedora-coreos-43.20261201.3.0-x86_64"));
 }
 
 }  // namespace
@@ -27,7 +33,7 @@ Status<FileError> prepare_emulator(FileSystem& files, const std::string& directo
     if (done.ok()) done = files.write_atomic(join_path(package, std::string(file.path)), file.content);
   }
   if (!done.ok()) return done;
-  return files.write_atomic(directory + "/images.json", fmt::format("[{}, {}]\n", image(0), image(1)));
+  return files.write_atomic(directory + "/images.json", images());
 }
 
 std::vector<std::string> emulator_command(const std::string& directory, const EmulatorOptions& options) {

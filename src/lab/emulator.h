@@ -10,6 +10,10 @@
 
 namespace terrace::lab {
 
+// The AMIs that a new lab launches. With -systemd, a node's AMI decides on its shape.
+inline constexpr const char* kFlatcarImage = "ami-0123456789abcdef0";
+inline constexpr const char* kFedoraImage = "ami-0123456789abcdef2";
+
 struct EmulatorOptions {
   std::string python;         // an interpreter that has moto
   bool applications = false;  // plays ECR and RDS's PostgreSQL at the hub's address

@@ -291,8 +291,9 @@ struct Hub::Impl {
     std::string id = instance.id;
     std::string name = fmt::format("{}-{}", instance.role, ++made_[instance.role]);
     events_.add(fmt::format("{} is launched: {} at {}", name, id, instance.address));
+    const int limit = options_.nodes.kind == NodeKind::kPlain ? options_.nodes.memory_mib : 0;
     std::unique_ptr<Machine> node =
-        make_machine({effects_, wires_, std::move(instance), name, folder_of(id)}, options_.nodes);
+        make_machine({effects_, wires_, std::move(instance), name, folder_of(id), limit}, options_.nodes);
     const Status<> started = node->start(account_, session_->region());
     if (!started.ok()) {
       broken_[id] = name + " cannot be created: " + started.error().message;

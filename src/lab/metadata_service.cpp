@@ -1,5 +1,7 @@
 #include "lab/metadata_service.h"
 
+#include <re2/re2.h>
+
 #include "base/text.h"
 #include "lab/namespaces.h"
 
@@ -7,7 +9,6 @@ namespace terrace::lab {
 
 namespace {
 
-constexpr std::string_view kRoot = "/latest/";
 constexpr const char* kLifeHeader = "x-aws-ec2-metadata-token-ttl-seconds";
 constexpr int kLongestLife = 21600;  // seconds
 
@@ -47,8 +48,11 @@ node::Page MetadataService::answer(const node::PageRequest& request) {
     return node::Page{200, "text/plain", *tokens_.insert(random_.uuid()).first, {{kLifeHeader, std::to_string(life)}}};
   }
   if (!tokens_.contains(header("x-aws-ec2-metadata-token"))) return node::Page{401, "text/plain", ""};
-  if (request.method != "GET" || !request.path.starts_with(kRoot)) return node::Page{404, "text/plain", ""};
-  const auto found = documents_.find(request.path.substr(kRoot.size()));
+  // Ignition names a version of the API by its date.
+  std::string document;
+  if (request.method != "GET" || !RE2::FullMatch(request.path, R"(/(?:latest|\d{4}-\d\d-\d\d)/(.*))", &document))
+    return node::Page{404, "text/plain", ""};
+  const auto found = documents_.find(document);
   if (found == documents_.end()) return node::Page{404, "text/plain", ""};
   return node::Page{200, "text/plain", found->second};
 }

@@ -13,7 +13,8 @@ enum class NodeKind {
 
 struct NodeOptions {
   NodeKind kind = NodeKind::kPlain;
-  std::string path;  // PATH of their processes
+  std::string path;    // PATH of their processes
+  int memory_mib = 0;  // of each plain node or virtual machine; 0 for no limit
 
   // Plain nodes.
   std::string terraced;       // the agent's program
@@ -27,7 +28,6 @@ struct NodeOptions {
 
   // Virtual machines.
   std::string image;  // a bootable disk; empty for the stand-in
-  int memory_mib = 0;
   bool kvm = false;
 };
 

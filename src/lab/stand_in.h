@@ -1,4 +1,4 @@
-// The files of lab/boot: the recipe of the stand-in for Flatcar, and the scripts that boot nodes from it.
+// The files of lab/boot: the recipe of the nodes' image, its shapes, and the scripts that boot nodes from it.
 #pragma once
 
 #include <span>

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include "base/json_fields.h"
+#include "lab/control_groups.h"
 
 namespace terrace::lab {
 
@@ -34,7 +35,7 @@ Status<> WiredMachine::start(const std::string& account, const std::string& regi
   if (marked.ok()) marked = effects().files.write_atomic(folder() + kExistsMarker, "");
   if (!marked.ok()) return Failure{marked.error().message};
   describe_instance(account, region);
-  const std::string port = connection_.wiring == Wiring::kDirect ? ":80" : ":1338";
+  const std::string port = connection_.wiring == Wiring::kRoutedMachine ? ":1338" : ":80";
   const Status<> served =
       metadata_.start(Wires::path_of(instance().id), Wires::local_address(connection_.wiring) + port);
   if (!served.ok()) return served;
@@ -75,6 +76,11 @@ Status<> WiredMachine::boot() {
   Contained process;
   const Status<> prepared = prepare_boot(&process);
   if (!prepared.ok()) return prepared;
+  if (place_.memory_mib != 0) {
+    const Result<std::string> members = limit_memory(instance().id, place_.memory_mib);
+    if (!members.ok()) return Failure{members.error()};
+    process.arguments.insert(process.arguments.begin(), {"/bin/sh", "-c", R"(echo 0 >"$0" && exec "$@")", *members});
+  }
   process.directory = folder();
   process.log = log();
   process.network = Wires::path_of(instance().id);

@@ -21,6 +21,7 @@ struct Placement {
   Instance instance;
   std::string name;    // the lab's own, "etcd-1"
   std::string folder;  // start() creates it
+  int memory_mib = 0;  // the limit for all processes and containers of a plain node; 0 for none
 };
 
 class WiredMachine : public Machine {

@@ -79,9 +79,11 @@ Status<> Wires::add(const std::string& node, const std::string& address, Wiring 
   const std::string own = wiring == Wiring::kDirect
                               ? address
                               : fmt::format("169.254.{}.{}", 1 + cables_made_ / 250 % 100, 1 + cables_made_ % 250);
+  const int mtu = wiring == Wiring::kRouted ? 9001 : 1500;
   for (const std::string& line : {
            "netns add " + node,
-           fmt::format("link add {} type veth peer name eth0 address {} netns {}", cable, mac, node),
+           fmt::format("link add {0} mtu {1} type veth peer name eth0 mtu {1} address {2} netns {3}", cable, mtu, mac,
+                       node),
            fmt::format("link set {} master {} up", cable, kBridge),
            fmt::format("-n {} link set lo up", node),
            fmt::format("-n {} address add {}/32 dev lo", node, local_address(wiring)),

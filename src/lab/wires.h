@@ -21,8 +21,9 @@ inline constexpr const char* kGatewayAddress = "169.254.254.2";
 inline constexpr const char* kRoleAddress = "169.254.254.3";
 
 enum class Wiring {
-  kDirect,  // the node's processes run in the namespace of its cable
-  kRouted,  // that namespace is a router, behind which each boot of the node has a new network stack
+  kDirect,         // the node's processes run in the namespace of its cable
+  kRouted,         // that namespace is a router, behind which each boot of the node has a new network stack
+  kRoutedMachine,  // the same, with the instance metadata at the router's address and without jumbo frames
 };
 
 class Wires {
@@ -47,7 +48,7 @@ class Wires {
   static std::string path_of(const std::string& node) { return "/run/netns/" + node; }
   // Where a node finds its instance metadata.
   static std::string local_address(Wiring wiring) {
-    return wiring == Wiring::kDirect ? "169.254.169.254" : kGatewayAddress;
+    return wiring == Wiring::kRoutedMachine ? kGatewayAddress : "169.254.169.254";
   }
 
  private:

@@ -8,6 +8,8 @@ import shutil
 import lab
 import missing
 
+IGNITION = "aws-sdk-go"  # its user agent
+
 
 def main() -> None:
     """Runs the cases of a file, or reports why nodes can't boot on this machine."""
@@ -39,6 +41,19 @@ class BootedLab(lab.Lab):
     def failed_units(self, node: str) -> list[str]:
         listed = self.sh(node, "systemctl list-units --state=failed --plain --no-legend")
         return [line.split()[0] for line in listed.splitlines()]
+
+    def until_booted(self, boots: int) -> None:
+        self.until(
+            f"all nodes are healthy in boot {boots}",
+            lambda status: {(node["boots"], node["state"]) for node in status["nodes"]} == {(boots, "well")},
+            300,
+        )
+
+    def clients_of_aws(self, node: str) -> set[str]:
+        """Returns the user agents with which a node has made successful requests to names of AWS, over TLS."""
+        address = re.escape(self.all_nodes()[node]["address"])
+        log = (self.directory / "boot/https.log").read_text()
+        return set(re.findall(rf"(?m)^{address} TLSv1\S+ \S+\.amazonaws\.com \w+ \S+ 20\d ([\w-]+)", log))
 
     def fill(self, node: str, folder: str, leave_mib: int = 0) -> str:
         """Fills the disk of `folder` until `leave_mib` are left even for root. Returns the path of the filler."""

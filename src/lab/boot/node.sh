@@ -5,7 +5,8 @@
 #   DISKS    the names of the attached disks, in their order: "xvdb xvdc xvda"
 guest_mac=0e:00:00:00:00:01
 
-# Routes between the interface "guest" and the lab's bridge, and answers the guest's DHCP requests.
+# Routes between the interface "guest" and the lab's bridge, and answers the guest's DHCP requests. The arguments are
+# further options of dnsmasq.
 route_guest() {
   echo 1 >/proc/sys/net/ipv4/ip_forward
   echo 1 >/proc/sys/net/ipv4/conf/eth0/proxy_arp
@@ -16,7 +17,7 @@ route_guest() {
   tool dnsmasq --no-daemon --conf-file=/dev/null --port=0 --leasefile-ro --no-ping --log-facility=/dev/null \
     --interface=guest --dhcp-authoritative --shared-network="guest,$ADDRESS" --dhcp-range="$ADDRESS,static,255.0.0.0" \
     --dhcp-host="$guest_mac,$ADDRESS,infinite" --dhcp-option=option:netmask,255.255.255.255 \
-    --dhcp-option="option:router,$gateway" --dhcp-option="option:dns-server,$hub" 2>dhcp.log &
+    --dhcp-option="option:router,$gateway" --dhcp-option="option:dns-server,$hub" "$@" 2>dhcp.log &
 }
 
 is_first_boot() { ! grep -q 'terrace lab: provisioned' log; }
@@ -27,7 +28,7 @@ metadata() {
   tool curl -fs -H "X-aws-ec2-metadata-token: $token" "$url/$1"
 }
 
-# Prints the role's Ignition configuration. Ignition has no setting for the endpoint of s3://, so each such source
+# Prints a machine's Ignition configuration. Ignition has no setting for the endpoint of s3://, so each such source
 # becomes an HTTP request to the emulated AWS, in the name of the node's role.
 role_config() {
   local role key authorization config source
@@ -61,9 +62,12 @@ lab_config() {
       while read -r file; do entry "$boot/guest/files/$file" "/$file"; done
     entry "$boot/guest/metadata.conf" /etc/systemd/system/coreos-metadata.service.d/50-terrace-lab.conf
     entry "$boot/guest/metadata.conf" /etc/systemd/system/afterburn.service.d/50-terrace-lab.conf
-    entry "$keys/registry.pem" /etc/ssl/certs/terrace-lab.pem
-    entry "$keys/key.pub" /etc/terrace-lab/key.pub
-    entry "$keys/host-key" /etc/terrace-lab/host-key 0600
+    if [ -z "${SHAPE:-}" ]; then
+      entry "$boot/guest/machine.conf" /etc/systemd/system.conf.d/51-terrace-lab.conf
+      entry "$keys/registry.pem" /etc/ssl/certs/terrace-lab.pem
+      entry "$keys/key.pub" /etc/terrace-lab/key.pub
+      entry "$keys/host-key" /etc/terrace-lab/host-key 0600
+    fi
     for folder; do
       for file in "$boot/guest/$folder"/*; do
         tool jq -Rs --arg name "${file##*/}" \

@@ -38,6 +38,8 @@ class Booting(lab.LabCase):
             self.assertEqual(one.sh(name, "hostname"), f"lab-{node['role']}-{node['address'].replace('.', '-')}\n")
             verify = "systemd-analyze verify --man=no /etc/systemd/system/*.{service,mount}"
             self.assertEqual(one.sh(name, verify), "")
+            self.is_shaped_like_flatcar(one, name)
+            self.reaches_aws_by_name(one, name)
         self.units_run_on_their_disks(one)
         self.images_come_from_the_lab(one)
         one.etcdctl("put", "kept", "yes")
@@ -47,7 +49,7 @@ class Booting(lab.LabCase):
         one.sh("worker-1", "unshare --mount sh -c 'cd /var/lib/docker && umount -l volumes && mkdir volumes/old'")
 
         one.run("reboot", "all")
-        self.until_booted(one, 2)
+        one.until_booted(2)
         self.assertEqual(one.sh("worker-1", disk_of_volumes), one.sh("worker-1", "realpath /dev/xvdb"))
         self.stopped_in_order(one, "etcd-1", "terrace-etcd.service", "docker.service", "var-lib-docker.mount")
         self.stopped_in_order(one, "etcd-1", "terrace-etcd.service", "var-lib-etcd.mount")
@@ -57,7 +59,7 @@ class Booting(lab.LabCase):
         self.units_run_on_their_disks(one)
 
         one.run("kill", "all")
-        self.until_booted(one, 3)
+        one.until_booted(3)
         self.units_run_on_their_disks(one)
         self.assertEqual(one.etcdctl("get", "--print-value-only", "kept"), "yes\n")
         self.assertEqual(one.console("etcd-1").count("Stage: files"), 1, "Ignition runs on the first boot only")
@@ -69,12 +71,17 @@ class Booting(lab.LabCase):
         os.kill(one.hub(), signal.SIGKILL)
         until("nothing is left of a lab that crashed", lambda: not leftovers(one, instances), 60)
 
-    def until_booted(self, one: BootedLab, boots: int) -> None:
-        one.until(
-            f"both nodes are healthy in boot {boots}",
-            lambda status: [(node["boots"], node["state"]) for node in status["nodes"]] == [(boots, "well")] * 2,
-            300,
-        )
+    def is_shaped_like_flatcar(self, one: BootedLab, name: str) -> None:
+        self.assertEqual(one.sh(name, "findmnt -no FSTYPE /etc"), "overlay\n")
+        self.assertIn("Read-only file system", one.sh(name, "touch /usr/local/bin/new", expect=1))
+        self.assertIn("--selinux-enabled=true", one.sh(name, "ps -o args= -C dockerd"))
+        self.assertIn("mtu 9001", one.sh(name, "ip link show eth0"))
+        self.assertIn("169.254.254.1", one.sh(name, "resolvectl query sts.us-west-2.amazonaws.com"))
+
+    def reaches_aws_by_name(self, one: BootedLab, name: str) -> None:
+        self.assertRegex(one.console(name), r"fetched referenced config at s3://")
+        self.assertLessEqual({lab_booted.IGNITION, "terrace"}, one.clients_of_aws(name))
+        self.assertNotIn("AWS_", one.sh(name, "cat /proc/$(systemctl show --value -p MainPID terraced)/environ"))
 
     def units_run_on_their_disks(self, one: BootedLab) -> None:
         for name, data in zip(NODES, ("/var/lib/etcd", "/opt/data"), strict=True):

@@ -178,7 +178,10 @@ class Cases(lab.LabCase):
         self.assertIn("Cannot read the image archive", fails("up", "-containers", "-preload=/nonexistent/images.tar"))
         self.assertIn("do not work together", fails("up", "-systemd", "-machines"))
         self.assertIn("-image needs -machines", fails("up", "-systemd", f"-image={__file__}"))
-        self.assertIn("-memory needs -machines", fails("up", "-memory=1024"))
+        self.assertIn("-memory does not work with -systemd", fails("up", "-systemd", "-memory=1024"))
+        self.assertIn("-os must be flatcar or fedora-coreos", fails("up", "-systemd", "-os=debian"))
+        self.assertIn("-os needs -systemd", fails("up", "-os=fedora-coreos"))
+        self.assertIn("-os does not work with -empty", fails("up", "-systemd", "-empty", "-os=fedora-coreos"))
         self.assertIn("-memory is in MiB", fails("up", "-machines", "-memory=2"))
         self.assertIn("Cannot read the image", fails("up", "-machines", "-image=/nonexistent/flatcar.img"))
         for compress, program in ((bz2.compress, "bunzip2"), (lzma.compress, "unxz"), (gzip.compress, "gunzip")):

@@ -56,7 +56,7 @@ int hub_subcommand(Context& context, const Arguments& arguments) {
   LabKindFlags nodes;
   nodes.add_to(flags);
   flags.text("image", &options.nodes.image, "FILE", "The machines' image.");
-  flags.integer("memory", &options.nodes.memory_mib, "MIB", "The memory of each machine.");
+  flags.integer("memory", &options.nodes.memory_mib, "MIB", "The memory of each node.");
   flags.boolean("kvm", &options.nodes.kvm, "Run the machines with KVM.");
   with_account_options(flags, &options.emulator);
   if (auto code = context.parse(flags, arguments)) return *code;

@@ -67,6 +67,7 @@ struct LabUpOptions {
   lab::EmulatorOptions emulator;
   LabKindFlags nodes;
   std::string image;
+  std::string os = "flatcar";
   std::optional<int> memory_mib;
 
   bool boots() const { return nodes.kind() != lab::NodeKind::kPlain; }
@@ -75,9 +76,16 @@ struct LabUpOptions {
 bool are_machine_options_valid(Context& context, const LabUpOptions& options) {
   if (options.nodes.systemd && options.nodes.machines)
     return context.refuse("-systemd and -machines do not work together", "A lab has one kind of node. Choose one.");
-  if (!options.nodes.machines && (!options.image.empty() || options.memory_mib))
-    return context.refuse(fmt::format("{} needs -machines", options.image.empty() ? "-memory" : "-image"),
-                          "-image and -memory apply only to QEMU machines.");
+  if (!options.nodes.machines && !options.image.empty())
+    return context.refuse("-image needs -machines", "Only QEMU machines boot from a disk image.");
+  if (options.nodes.systemd && options.memory_mib)
+    return context.refuse("-memory does not work with -systemd", "It applies to plain nodes and to -machines.");
+  if (options.os != "flatcar" && options.os != "fedora-coreos")
+    return context.refuse("Invalid operating system", "-os must be flatcar or fedora-coreos.");
+  if (options.os != LabUpOptions().os && options.empty)
+    return context.refuse("-os does not work with -empty", "Set os in your cluster's cluster.tfvars.");
+  if (options.os != LabUpOptions().os && !options.nodes.systemd && options.image.empty())
+    return context.refuse("-os needs -systemd or -image", "Other nodes have no substitute for Fedora CoreOS.");
   if (options.memory_mib && (*options.memory_mib < kLeastMemoryMib || *options.memory_mib > kMostMemoryMib))
     return context.refuse("Invalid memory size",
                           fmt::format("-memory is in MiB, from {} to {}.", kLeastMemoryMib, kMostMemoryMib));
@@ -310,6 +318,8 @@ class Up {
     if (options_.emulator.applications) hub.arguments.emplace_back("-applications");
     if (!options_.preload.empty()) hub.arguments.push_back("-preload=" + preload_folder());
     if (options_.nodes.systemd) hub.arguments.emplace_back("-systemd");
+    if (!options_.boots() && options_.memory_mib)
+      hub.arguments.push_back(fmt::format("-memory={}", *options_.memory_mib));
     if (options_.nodes.machines) {
       const int memory = options_.memory_mib.value_or(options_.image.empty() ? kStandInMemoryMib : kImageMemoryMib);
       hub.arguments.insert(hub.arguments.end(),
@@ -373,7 +383,9 @@ class Up {
     text = with_value(text, "worker_size",
                       fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
                                   std::max(options_.workers, kMaxLabWorkers)));
-    text = with_value(text, "image_id", "\"ami-0123456789abcdef0\"");
+    const bool is_flatcar = options_.os == "flatcar";
+    if (!is_flatcar) text = with_value(text, "os", json_text(options_.os));
+    text = with_value(text, "image_id", json_text(is_flatcar ? lab::kFlatcarImage : lab::kFedoraImage));
     text = with_value(text, "buckets_force_destroy", "true");
     text = with_value(text, "reboot_window", "\"\"");
     const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
@@ -502,9 +514,11 @@ int lab_up_command(Context& context, const Arguments& arguments) {
   options.nodes.add_to(flags);
   flags.text("image", &options.image, "FILE",
              "With -machines, the QEMU image of Flatcar or Fedora CoreOS. Defaults to an image built from Debian.");
+  flags.text("os", &options.os, "NAME",
+             "With -systemd or -image, the nodes' system: flatcar or fedora-coreos. Defaults to flatcar.");
   int memory_mib = std::numeric_limits<int>::min();
   flags.integer("memory", &memory_mib, "MIB",
-                "With -machines, the memory of each machine. Defaults to 1024, or to 2048 with -image.");
+                "The memory of each plain node or machine. A machine has 1024 by default, or 2048 with -image.");
   flags.list("preload", &options.preload, "FILE",
              "An archive of \"docker save\" whose images all nodes can run. Can be repeated.");
   flags.boolean(
