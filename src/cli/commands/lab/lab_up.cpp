@@ -154,8 +154,8 @@ class Up {
     if (!check()) return 1;
     if (!make_directory()) return 1;
     print_versions();
-    if (!add_images()) return 1;
     if (options_.boots() && !boot_.prepare()) return 1;
+    if (!add_images()) return 1;
     kvm_ = options_.nodes.machines && boot_.kvm_works();
     if (interrupts_.noted() || !start_hub()) return 1;
     if (options_.boots() && !boot_.push_images(options_.preload)) return 1;
