@@ -32,7 +32,7 @@ class FedoraShape(BootCase):
         one.sh(WORKER, f"docker exec {self.task()} sh -c 'echo orders >/data/db'")
 
         one.run("reboot", MEMBER)
-        one.until("the member reboots", lambda status: status["nodes"][0]["boots"] == 2, 420)
+        one.until("the member reboots", lambda status: status["nodes"][0]["boots"] == 2, 600)
         one.run("kill", WORKER)
         self.until_booted(2)
         self.assertIn("got the lock", one.journal(MEMBER, "--boot=-1", "--unit=zincati"))

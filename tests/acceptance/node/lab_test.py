@@ -1,5 +1,7 @@
-"""`terrace lab`, and real etcd in it through what happens to clusters: formed, its leader killed, a disk lost, grown and shrunk, while
-a client writes without pause. The rest of the cases is in labs.py, which ./terrace-dev lab-test runs."""
+"""`terrace lab`, and real etcd in it through what happens to clusters: formed, its leader killed, a disk lost, grown
+and shrunk, while a client writes without pause. The rest of the cases is in labs.py, which ./terrace-dev lab-test
+runs."""
+
 import bz2
 import gzip
 import json
@@ -54,9 +56,24 @@ class Cases(lab.LabCase):
         # Nothing of it shows outside, and kill -9 of its own process leaves no process behind.
         self.assertEqual(sorted(os.listdir("/sys/class/net")), interfaces)
         os.kill(one.hub(), signal.SIGKILL)
-        until("the lab has ended", lambda: "No lab is running" in subprocess.run(
-            [lab.TERRACE, "lab", "status", f"-dir={one.directory}"], env=lab.environment(), capture_output=True, text=True).stderr, 30)
-        mine = [path for path in set(pathlib.Path("/proc").glob("[0-9]*")) - before if str(one.directory) in self.words_of(path)]
+        until(
+            "the lab has ended",
+            lambda: (
+                "No lab is running"
+                in subprocess.run(
+                    [lab.TERRACE, "lab", "status", f"-dir={one.directory}"],
+                    env=lab.environment(),
+                    capture_output=True,
+                    text=True,
+                ).stderr
+            ),
+            30,
+        )
+        mine = [
+            path
+            for path in set(pathlib.Path("/proc").glob("[0-9]*")) - before
+            if str(one.directory) in self.words_of(path)
+        ]
         self.assertEqual(mine, [])
         one.run("down")
         self.assertFalse(one.directory.exists())
@@ -118,27 +135,51 @@ class Cases(lab.LabCase):
         console = one.run("exec", "aws", "ec2", "get-console-output", "--instance-id", north["id"], "--query", "Output")
         self.assertIn(json.loads(console), pathlib.Path(north["log"]).read_text())
         self.assertIn("part=", console)
-        as_node = ("exec", "-node=etcd-1", "env", "-u", "AWS_ACCESS_KEY_ID", "-u", "AWS_SECRET_ACCESS_KEY", "-u",
-                   "AWS_EC2_METADATA_DISABLED")
-        self.assertRegex(one.run(*as_node, "aws", "iam", "create-user", "--user-name", "u", expect=255),
-                         f"assumed-role/north-etcd/{north['id']} is not authorized")
+        as_node = (
+            "exec",
+            "-node=etcd-1",
+            "env",
+            "-u",
+            "AWS_ACCESS_KEY_ID",
+            "-u",
+            "AWS_SECRET_ACCESS_KEY",
+            "-u",
+            "AWS_EC2_METADATA_DISABLED",
+        )
+        self.assertRegex(
+            one.run(*as_node, "aws", "iam", "create-user", "--user-name", "u", expect=255),
+            f"assumed-role/north-etcd/{north['id']} is not authorized",
+        )
 
         one.run("exec", "terrace", "-chdir=north", "down", "-auto-approve", "etcd")
-        one.until("only the other cluster's node is left",
-                  lambda status: [(each["id"], each["state"]) for each in status["nodes"]] == [(south["id"], "well")])
+        one.until(
+            "only the other cluster's node is left",
+            lambda status: [(each["id"], each["state"]) for each in status["nodes"]] == [(south["id"], "well")],
+        )
 
     def test_a_new_account_holds_users_to_their_policies(self) -> None:
         one = lab.Lab("-empty", "-free-plan", "-pending-verification")
         self.addCleanup(one.close)
         one.control("/late-answers?off")
-        launch = ("exec", "aws", "ec2", "run-instances", "--image-id", "ami-0123456789abcdef0", "--instance-type", "t3.large")
+        launch = (
+            "exec",
+            "aws",
+            "ec2",
+            "run-instances",
+            "--image-id",
+            "ami-0123456789abcdef0",
+            "--instance-type",
+            "t3.large",
+        )
         self.assertIn("PendingVerification", one.run(*launch, expect=255))
         one.control("/verify-account")
         self.assertIn("not eligible for Free Tier", one.run(*launch, expect=255))
         one.run("exec", "aws", "iam", "create-user", "--user-name", "nobody")
         key = json.loads(one.run("exec", "aws", "iam", "create-access-key", "--user-name", "nobody"))["AccessKey"]
         one.run("exec", "terrace", "new", "north", "-region", "us-west-2", "-allow-ssh-cidr", "192.0.2.1/32")
-        said = one.run("exec", "env", f"AWS_ACCESS_KEY_ID={key['AccessKeyId']}", "terrace", "-chdir=north", "plan", "vpc", expect=1)
+        said = one.run(
+            "exec", "env", f"AWS_ACCESS_KEY_ID={key['AccessKeyId']}", "terrace", "-chdir=north", "plan", "vpc", expect=1
+        )
         self.assertIn("UnauthorizedOperation", said)
 
     def path_with_python(self, one: lab.Lab, script: str) -> str:
@@ -165,10 +206,16 @@ class Cases(lab.LabCase):
 
     def test_what_is_wrong_is_said(self):
         def fails(*words, directory="/nonexistent/lab"):
-            done = subprocess.run([lab.TERRACE, "lab", words[0], f"-dir={directory}", *words[1:]], env=lab.environment(),
-                                  capture_output=True, text=True, timeout=60)
+            done = subprocess.run(
+                [lab.TERRACE, "lab", words[0], f"-dir={directory}", *words[1:]],
+                env=lab.environment(),
+                capture_output=True,
+                text=True,
+                timeout=60,
+            )
             self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
             return " ".join(done.stderr.split())
+
         self.assertIn("-size must be 1, 3, 5, 7 or 9", fails("up", "-size=4"))
         self.assertIn("-workers must be from 0 to 20", fails("up", "-workers=21"))
         self.assertIn("do not work with -empty", fails("up", "-empty", "-size=1"))
@@ -196,15 +243,24 @@ class Cases(lab.LabCase):
         self.assertIn("Node missing", fails("kill"))
         self.assertIn("Usage: terrace lab scale", fails("scale", "many"))
         self.assertIn("was not created by a lab", fails("up", directory="/proc"))
-        done = subprocess.run([lab.TERRACE, "lab", "up"], env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, timeout=60)
+        done = subprocess.run(
+            [lab.TERRACE, "lab", "up"], env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, timeout=60
+        )
         self.assertEqual(done.returncode, 1)
         self.assertIn("moto_server is not installed", done.stderr)
 
     def test_ctrl_c_takes_a_half_made_lab_away(self):
         one = lab.Lab()
         self.addCleanup(one.close)
-        up = subprocess.Popen([lab.TERRACE, "lab", "up", f"-dir={one.directory}"], env=lab.environment(), stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, stdin=subprocess.DEVNULL, start_new_session=True)
+        up = subprocess.Popen(
+            [lab.TERRACE, "lab", "up", f"-dir={one.directory}"],
+            env=lab.environment(),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+        )
         for line in up.stdout:
             if "is launched" in line:
                 break
@@ -228,7 +284,9 @@ class Checker(unittest.TestCase):
         self.assertIsNotNone(not_linearizable(good + [read(7, 8, "a", 5)]), "older than what ended before it")
         self.assertIsNotNone(not_linearizable(good + [read(7, 8, "c", 7)]), "another value than was written there")
         self.assertIsNotNone(not_linearizable(good + [read(7, 8, None, 0)]), "nothing, after something")
-        self.assertIsNotNone(not_linearizable([read(0, 1, "a", 5), write(2, 3, "b", 5)]), "a write in the place of another")
+        self.assertIsNotNone(
+            not_linearizable([read(0, 1, "a", 5), write(2, 3, "b", 5)]), "a write in the place of another"
+        )
 
 
 if __name__ == "__main__":
