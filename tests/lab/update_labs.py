@@ -58,7 +58,8 @@ class BadUpdate(UpdatesCase):
     def test_new_workers_go_back(self) -> None:
         self.break_the_network_with_an_update()
         self.counted("going back", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"))
-        self.assertEqual((self.updates()["state"], self.versions("release")), ("stopped", ["", ""]))
+        until("only the new workers are registered", lambda: self.versions("release") == ["", ""], 120)
+        self.assertEqual(self.updates()["state"], "stopped")
         self.assertEqual(len(json.loads(self.terrace("updates", "resume", "-json"))["dismissed"]), 1)
         self.assertEqual(self.updates()["state"], "on")
 
