@@ -93,10 +93,9 @@ constexpr std::array kValueRules = {
     ValueRule{"default-shm-size", R"((?i)\d+([.]\d+)? ?[kmgtp]?i?b?)", "a size such as 64M"},
     ValueRule{"data-root exec-root userland-proxy-path", "|/.*", "an absolute path"}};
 
-bool fits(const std::string& text, const ValueRule& rule) {
+bool fits(const std::string& text, std::string pattern) {
   constexpr const char* kAddress = R"((((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)[.]){3}(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)|)"
                                    R"([[:xdigit:]]*:[[:xdigit:]]*:[[:xdigit:]:.]*))";
-  std::string pattern = rule.pattern;
   for (size_t at = pattern.find("IP"); at != std::string::npos; at = pattern.find("IP"))
     pattern.replace(at, 2, kAddress);
   return matches(text, pattern);
@@ -190,7 +189,7 @@ class DaemonCheck {
         error("default-network-opts", "A network's option is not a string. Put its value in quotes.");
     }
     for (const Json& pool : list_at(settings_, "default-address-pools")) {
-      if (!matches(text_at(pool, "base"), R"([\d.]+/([12]?\d|3[0-2])|[[:xdigit:]]*:[[:xdigit:]:]+/\d{1,3})") ||
+      if (!fits(text_at(pool, "base"), R"(IP/([12]?\d|3[0-2])|[^.]+/\d{2,3})") ||
           !pool.value("size", Json()).is_number_unsigned())
         error("default-address-pools", R"(A pool is invalid. Write it as in {"base": "172.30.0.0/16", "size": 24}.)");
     }
@@ -247,7 +246,7 @@ class DaemonCheck {
       if (!is_one_of(key, rule.keys)) continue;
       // A string is a range of itself.
       for (const Json& each : value) {
-        if (!fits(each, rule))
+        if (!fits(each, rule.pattern))
           error(key, fmt::format("{} is not valid for \"{}\". Write {}.", json_text(each), key, rule.description));
       }
     }

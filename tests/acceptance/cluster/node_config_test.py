@@ -37,6 +37,11 @@ class Case(cluster.AppliedCase):
     def plan(self, *options: str, expect: int = 0) -> set[tuple[str, str]]:
         return findings(self.terrace("plan", "-json", "-only", *options, "worker", expect=expect))
 
+    def apply_in_folder(self, expect: int = 0) -> str:
+        self.terrace("-chdir=stacks/worker", "init")
+        options = "-auto-approve", "-var-file=../../cluster.tfvars"
+        return str(self.terrace("-chdir=stacks/worker", "apply", *options, expect=expect))
+
     def up(self, *options: str) -> dict[str, Any]:
         """Returns the files and units of the uploaded configuration, by path or name."""
         self.terrace("up", "-auto-approve", "-only", *options, "worker")
@@ -77,9 +82,7 @@ class Checks(Case):
         put(self.cluster.directory, {place.split(":")[0]: text for place, text in errors.items()})
         self.assertEqual(self.plan(expect=1), {("error", place) for place in errors})
         self.terrace("config", "push", "-auto-approve", "worker", expect=1)
-        in_folder = ("-chdir=stacks/worker", "apply", "-auto-approve", "-var-file=../../cluster.tfvars")
-        self.terrace("-chdir=stacks/worker", "init")
-        self.assertIn("nodes/flatcar/units/README.md", self.terrace(*in_folder, expect=1))
+        self.assertIn("nodes/flatcar/units/README.md", self.apply_in_folder(expect=1))
 
     def test_each_system_has_its_paths(self) -> None:
         files = ["usr/local/bin/a", "data/a", "opt/a", "var/opt/a"]
@@ -115,6 +118,7 @@ class Checks(Case):
         places = [*warnings, "workers", "worker/units/masked.service"]
         self.assertEqual(self.plan(), {("warning", place) for place in places})
         self.assertIn("nodes/worker/etc/motd", self.terrace("plan", "-only", "worker"))
+        self.assertIn("nodes/worker/etc/motd", self.apply_in_folder())
 
     def test_a_fault_that_is_already_uploaded_stops_no_other_change(self) -> None:
         self.up()
