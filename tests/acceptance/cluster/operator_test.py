@@ -163,7 +163,7 @@ class RollTest(Operator):
         before = self.nodes("worker")
         cluster.node_file(self.cluster.directory, "worker", "etc/motd", "of up\n")
         plan = self.terrace("plan", "worker")
-        named = re.findall(r"worker +(.*) \(configuration\)\nTo replace them after the apply:\n  terrace roll worker\n", plan)
+        named = re.findall(r"worker +(.*) \(configuration\)\n.*next boot.*\n.*\n  terrace roll worker\n", plan)
         self.assertEqual([sorted(each.split(", ")) for each in named], [sorted(before)])  # those of one second are sorted by ID
         self.assertRegex(plan, r"These stacks cost about \$\d+ a month")
         applied = self.terrace("up", "-auto-approve", "-roll", "worker")
