@@ -276,7 +276,8 @@ class Faults(BootCase):
     def test_worker_with_a_blank_data_disk_formats_it(self) -> None:
         self.one.sh(WORKER, "touch /opt/data/old && sync")
         self.one.run("wipe", WORKER)
-        until("the disk is new", lambda: self.one.sh(WORKER, "ls /opt/data", None) == "lost+found\n", 180)
+        new = "docker-volumes\nlost+found\n"
+        until("the disk is new", lambda: self.one.sh(WORKER, "ls /opt/data", None) == new, 180)
         self.until_no_problem()
 
 
