@@ -6,7 +6,9 @@ import unittest
 
 import world
 
-FAMILIES = "alarms|apps|autorepair|backend|certs|config|elb-name|etcd|keys|machines|nodes|roll|session|ssh|updates|vpc-id"
+FAMILIES = (
+    "alarms|apps|autorepair|backend|certs|config|elb-name|etcd|keys|machines|nodes|roll|session|ssh|updates|vpc-id"
+)
 
 
 class Arguments(unittest.TestCase):
