@@ -193,9 +193,9 @@ Task<RebootView> RebootLock::observe(std::vector<RebootHolder> holders) {
   view.wanted = (system.is_reboot_required() || is_within(asked_, kAskedFor)) && !system.refuses_update();
   view.is_rebooting = is_within(granted_, kGrantLifetime);
   view.well = parts_.trouble().empty();
-  if (view.well) troubled_.reset();
-  if (!view.well && !troubled_) troubled_ = parts_.loop.clock().monotonic();
-  view.is_overdue = !view.well && !is_within(troubled_, kRebootTrialTimeout);
+  if (view.well) unhealthy_since_.reset();
+  if (!view.well && !unhealthy_since_) unhealthy_since_ = parts_.loop.clock().monotonic();
+  view.is_overdue = !view.well && !is_within(unhealthy_since_, kRebootTrialTimeout);
   if (window_) {
     const auto now =
         static_cast<std::time_t>(std::chrono::duration_cast<std::chrono::seconds>(parts_.loop.clock().wall()).count());

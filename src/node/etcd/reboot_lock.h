@@ -108,10 +108,10 @@ class RebootLock {
   std::optional<RebootWindow> window_;
   std::string problem_;
   // All times are monotonic.
-  std::optional<Duration> asked_;     // when an updater asked last
-  std::optional<Duration> granted_;   // when it was last allowed to reboot, or this node began to
-  std::optional<Duration> troubled_;  // since when the node is not well
-  bool is_kept_ = false;              // keep() runs
+  std::optional<Duration> asked_;    // when an updater asked last
+  std::optional<Duration> granted_;  // when it was last allowed to reboot, or this node began to
+  std::optional<Duration> unhealthy_since_;
+  bool is_kept_ = false;  // keep() runs
   int open_requests_ = 0;
   bool took_place_ = false;
   std::optional<bool> answer_;  // for the updater, by the last step; nullopt while it should wait
