@@ -179,8 +179,7 @@ Task<Status<>> RebootLock::write(std::vector<RebootHolder> holders, uint64_t rev
   if (endpoints.empty()) co_return Failure{"no etcd endpoint is known yet"};
   const std::string key = reboot_key(group_);
   const std::string text = to_text(holders);
-  const std::string endpoint = endpoints.front();
-  const Result<bool> written = co_await parts_.etcd.put_if(endpoint, key, text, 0, revision);
+  const Result<bool> written = co_await parts_.etcd.put_if(endpoints.front(), key, text, 0, revision);
   if (!written.ok()) co_return Failure{written.error()};
   if (!*written) co_return Failure{"another node took the lock first"};
   co_return Status<>();
