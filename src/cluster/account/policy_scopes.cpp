@@ -89,7 +89,8 @@ constexpr ScopeRow kScopes[] = {
      kNodeWords},
     {"cloudtrail", "Trails", "ListTags *", "cloudtrail:{r}:{a}:trail/{c} cloudtrail:{r}:{a}:trail/{n}"},
     {"cloudwatch", "Alarms", "*", "cloudwatch:{r}:{a}:alarm:{n}",
-     "backup certificates database-storage degraded disk failures https-certificate https-errors https-workers quorum"},
+     "backup certificates database-storage degraded disk failures https-certificate https-errors https-workers quorum "
+     "updates"},
     {"dynamodb", "Tables", "*", "dynamodb:{r}:{a}:table/{n} dynamodb:{r}:{a}:table/{n}/*"},
     {"ec2", "NewResources",
      "+ AllocateAddress CreateDhcpOptions CreateFlowLogs CreateInstanceConnectEndpoint CreateInternetGateway "

@@ -251,7 +251,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("autorepair status", prints="is paused"),
     Case("autorepair resume"),
     Case("updates hold -timeout=1s", codes=(1,), prints="is stored"),
-    reads("updates status", codes=(1,), prints="is unknown"),
+    reads("updates status", prints="Updates are on"),
     Case("updates resume -timeout=1s", codes=(1,), prints="is stored"),
     Case("autorepair replace -auto-approve i-0123456789abcdef0", codes=(1,), prints="There is no node"),
     reads("etcd status"),
