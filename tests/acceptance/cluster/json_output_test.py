@@ -38,12 +38,18 @@ def commands() -> dict[str, tuple[list[str], str]]:
 class JsonOutput(cluster.AppliedCase):
     def check(self, name: str, *arguments: str, answer: bytes = b"", ends_by: signal.Signals | None = None) -> int:
         words = [self.terrace.program, *name.split(), "-json", *arguments]
-        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "bufsize": 0}
         with subprocess.Popen(words, cwd=self.terrace.directory, env=self.terrace.environment, **pipes) as process:
             if ends_by:
                 self.proxy.clear()
                 self.proxy.before = lambda index, _: process.send_signal(ends_by) if index == 3 else None
+            address = b""
+            if name == "dashboard" and not ends_by:  # it serves until Ctrl-C
+                address = process.stdout.readline()
+                if address:
+                    process.send_signal(signal.SIGINT)
             output, errors = process.communicate(answer, timeout=120)
+            output = address + output
         with self.subTest(words=words[1:], errors=errors[-500:]):
             self.assertNotIn(b"bug in terrace", output + errors)
             self.assertIn(process.returncode, (0, 1, 2, -(ends_by or 0)))
