@@ -22,8 +22,14 @@ void describe(Fields& fields, WorkingParts& parts) {
 RebootTrial::RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, Log& log, std::string path,
                          std::string boot)
     : probes_(probes), files_(files), clock_(clock), log_(log), path_(std::move(path)), boot_(std::move(boot)) {
-  if (Result<WorkingParts> stored = from_text<WorkingParts>(files_.read(path_).value_or("")); stored.ok())
-    due_ = std::move(*stored);
+  const Result<std::string, FileError> text = files_.read(path_);
+  if (!text.ok() && text.error().not_found()) return;
+  Result<WorkingParts> stored = text.ok() ? from_text<WorkingParts>(*text) : Failure{text.error().message};
+  if (!stored.ok()) {
+    trouble_ = fmt::format("It cannot tell what worked before the reboot. {}: {}", path_, stored.error().message);
+    return;
+  }
+  due_ = std::move(*stored);
   if (is_on()) trouble_ = "Its containers have not been tried yet";
 }
 
@@ -93,7 +99,7 @@ Task<void> RebootTrial::check(std::optional<std::set<std::string>> routes) {
 }
 
 void RebootTrial::end() {
-  if (!due_) return;
+  if (!due_ && trouble_.empty()) return;
   (void)files_.remove(path_);  // or else the next start tries once more
   due_.reset();
   trouble_.clear();

@@ -31,7 +31,7 @@ void describe(Fields& fields, WorkingParts& parts);
 
 class RebootTrial {
  public:
-  // Continues the trial that the file `path` has from an earlier boot.
+  // Continues the trial that the file `path` has from an earlier boot. If the file can't be read, the trial fails.
   RebootTrial(ContainerProbes& probes, FileSystem& files, const Clock& clock, Log& log, std::string path,
               std::string boot);
 

@@ -193,6 +193,21 @@ TEST_F(RebootTrialTest, ARemovedRouteIsNotAwaited) {
   EXPECT_TRUE(passes_in_time(trial));
 }
 
+TEST_F(RebootTrialTest, ADamagedFileFailsTheTrialUntilItIsEnded) {
+  const std::string path = root + "/trial.json";
+  reboot(true, true);
+  const std::string whole = *files.read(path);
+  for (size_t size = 0; size <= whole.rfind('}'); ++size) {
+    write("/trial.json", whole.substr(0, size));
+    RebootTrial trial(probes, files, clock, log, path, "after");
+    EXPECT_FALSE(passes_in_time(trial)) << size;
+    EXPECT_FALSE(trial.keeps_tasks_away() || trial.keeps_requests_away());
+    trial.end();
+    EXPECT_EQ(trial.trouble(), "");
+    EXPECT_FALSE(files.exists(path));
+  }
+}
+
 using SystemUpdatesTest = OnVirtualTime;
 
 TEST_F(SystemUpdatesTest, ReadsTheReleasesOfBothSystems) {
