@@ -211,9 +211,9 @@ class Roll {
   Status<> restore_launch(const Launch& before) {
     const Launch now = next_launch();
     const std::string version = before.template_version;
-    if (version != now.template_version) TRY(effects_.use_template(view_.group, version));
     std::string kept;
     if (before.configuration != now.configuration) kept = TRY(effects_.use_configuration(before.configuration));
+    if (version != now.template_version) TRY(effects_.use_template(view_.group, version));
     reporter_.event(
         {{"type", "back"}, {"template", version}, {"configuration_kept", kept}},
         fmt::format("rolling back to launch template {}{}", version,

@@ -8,10 +8,17 @@
 #include "cluster/emulation.h"
 #include "cluster/etcd/etcd_versions.h"
 #include "cluster/nodes/roll_architecture.h"
+#include "node/boot/ignition.h"
 
 namespace terrace::cluster {
 
 namespace {
+
+// `before` is empty if that configuration is gone. Then only `now` tells whether the group has changed its system.
+bool may_differ_in_system(const std::string& now, const std::string& before) {
+  if (before.empty()) return node::links_to_system(now);
+  return node::system_of_configuration(now) != node::system_of_configuration(before);
+}
 
 class AwsRollEffects final : public RollEffects {
  public:
@@ -62,14 +69,20 @@ class AwsRollEffects final : public RollEffects {
   }
 
   Result<std::string> use_configuration(const std::string& version_id) override {
-    if (role_ == "etcd" && !version_id.empty()) {
-      const std::string now = etcd_image_in(TRY(read_configuration(nlohmann::json::object())));
-      const std::string before = etcd_image_in(TRY(read_configuration({{"VersionId", version_id}})));
-      if (changes_minor_version(now, before))
-        return fmt::format("the previous configuration has {}, and etcd cannot be downgraded", before);
+    const std::string now = TRY(read_configuration(nlohmann::json::object()));
+    const std::string before = version_id.empty() ? "" : TRY(read_configuration({{"VersionId", version_id}}));
+    std::string kept;
+    if (role_ == "etcd" && changes_minor_version(etcd_image_in(now), etcd_image_in(before))) {
+      kept = fmt::format("the previous configuration has {}, and etcd cannot be downgraded", etcd_image_in(before));
+    } else {
+      kept = TRY(cluster_.call("Changing the configuration of " + role_,
+                               cluster::use_configuration(cluster_.aws(), cluster_.bucket_name, role_, version_id)));
     }
-    return cluster_.call("Changing the configuration of " + role_,
-                         cluster::use_configuration(cluster_.aws(), cluster_.bucket_name, role_, version_id));
+    if (kept.empty() || !may_differ_in_system(now, before)) return kept;
+    return refuse("Cannot roll back a change of the operating system",
+                  fmt::format("The previous image of {0} needs its own configuration, but {1}. Set os back in "
+                              "cluster.tfvars, and run \"terrace up -roll {0}\".",
+                              role_, kept));
   }
 
   Status<> resize(const Group& group, GroupSize size) override {

@@ -31,7 +31,7 @@ class RollEffects {
   virtual Status<> check_architecture(const Group& group) = 0;
 
   virtual Status<> use_template(const Group& group, const std::string& version) = 0;
-  // Returns why the newest configuration stays, or an empty string.
+  // Returns why the newest configuration stays, or an empty string. Fails if the earlier image can't boot with it.
   virtual Result<std::string> use_configuration(const std::string& version_id) = 0;
   virtual Status<> resize(const Group& group, GroupSize size) = 0;
   // The group launches no replacement for an extra node.

@@ -34,14 +34,16 @@ class Roll(cluster.AppliedCase):
     def configuration(self):
         return self.s3.get_object(Bucket=BUCKET, Key="worker/ignition.json")["Body"].read()
 
-    def configure(self, word):
-        """Pushes another configuration, at least a second after the last launch."""
+    def pass_a_second_since_the_last_launch(self):
         launched = max(
             instance["LaunchTime"]
             for reservation in self.ec2.describe_instances(InstanceIds=list(self.nodes()))["Reservations"]
             for instance in reservation["Instances"]
         )
         until("a second has passed since the last launch", lambda: time.time() > launched.timestamp() + 1)
+
+    def configure(self, word):
+        self.pass_a_second_since_the_last_launch()
         cluster.node_file(self.cluster.directory, "worker", "etc/motd", word)
         self.terrace("config", "push", "-auto-approve", "worker")
 
@@ -74,6 +76,29 @@ class Roll(cluster.AppliedCase):
             self.terrace("plan", "-detailed-exitcode", "worker", expect=2),
             "the files ask for the second",
         )
+
+    def test_the_image_of_another_system_comes_back_only_with_its_configuration(self):
+        def launch():
+            return self.group()["LaunchTemplate"]["Version"], self.configuration()
+
+        def change_system():
+            self.pass_a_second_since_the_last_launch()
+            self.cluster.set("os", '"fedora-coreos"')
+            self.terrace("up", "-auto-approve", "-only", "worker")
+            self.terrace("roll", "-auto-approve", "worker")
+
+        flatcar = launch()
+        change_system()
+        self.terrace("roll", "-auto-approve", "-back", "worker")
+        self.assertEqual(launch(), flatcar)
+
+        change_system()
+        fedora, nodes = launch(), self.nodes()
+        for version in self.s3.list_object_versions(Bucket=BUCKET, Prefix="worker/ignition.json")["Versions"]:
+            if not version["IsLatest"]:  # as after 30 days
+                self.s3.delete_object(Bucket=BUCKET, Key=version["Key"], VersionId=version["VersionId"])
+        self.terrace("roll", "-auto-approve", "-back", "worker", expect=1)
+        self.assertEqual((launch(), self.nodes()), (fedora, nodes))
 
     def test_it_goes_back_where_the_first_new_node_does_not_register(self):
         self.register(*self.first)
