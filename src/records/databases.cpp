@@ -15,6 +15,7 @@ void describe(Fields& fields, DatabasePassword& password) {
   fields.always("serial", password.serial);
   fields.required("login", password.login);
   fields.required("fingerprint", password.fingerprint);
+  fields.optional("requester", password.requester);
 }
 
 void describe(Fields& fields, DatabaseRecord& record) {
@@ -37,6 +38,7 @@ void describe(Fields& fields, RotationRequest& request) {
   fields.required("id", request.id);
   fields.always("serial", request.serial);
   fields.optional("verified", request.verified);
+  fields.optional("origin", request.origin);
 }
 
 void describe(Fields& fields, DatabaseRoots& roots) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include "records/document.h"
+#include "records/history.h"
 
 namespace terrace::inline records {
 
@@ -13,6 +14,7 @@ struct DatabasePassword {
   int64_t serial = 0;  // grows with each password
   std::string login = {};
   std::string fingerprint = {};  // of its URL
+  std::optional<Origin> requester = {};
   bool operator==(const DatabasePassword&) const = default;
 };
 
@@ -40,6 +42,7 @@ struct RotationRequest {
   std::string id;
   int64_t serial = 0;                 // of the password to replace
   std::optional<bool> verified = {};  // the form of the new URL; nullopt keeps it
+  std::optional<Origin> origin = {};
   bool operator==(const RotationRequest&) const = default;
 };
 

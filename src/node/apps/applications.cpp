@@ -113,7 +113,8 @@ Task<void> Applications::reconcile(bool became_leader) {
   if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(can_return));
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     co_await change_applications(was_busy);
-    co_await run_stage("recording the history", history_.reconcile(data_.is_loaded() ? &data_.book() : nullptr));
+    co_await run_stage("recording the history",
+                       history_.reconcile(data_.is_loaded() ? &data_.book() : nullptr, databases_.book()));
   } else if (unreadable_.empty() && !(desired_.error() && needs_operator(*desired_.error()))) {
     co_return;  // the next pass may know everything
   }

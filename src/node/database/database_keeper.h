@@ -28,6 +28,7 @@ class DatabaseKeeper {
   // after the last step ended.
   void reconcile(const std::set<std::string>& apps, const IsUsed& is_used);
   bool is_busy() const { return is_busy_; }
+  const DatabaseBook& book() const { return book_; }
   // Makes the keeper read its book, the secrets and the requests again: before its next step, or once it has none.
   void reset() { must_read_ = true; }
   void expect_requests() { should_read_ = true; }

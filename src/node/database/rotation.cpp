@@ -96,6 +96,7 @@ DatabaseStep next_database_step(const DatabasePolicy& policy, const DatabaseView
   int64_t serial = std::max(view.now, record.next.value_or(record.current).serial + 1);
   if (!policy.raise_serial && record.next) serial = record.next->serial;
   after.next = DatabasePassword{serial, *login};
+  if (view.request && view.request->serial == record.current.serial) after.next->requester = view.request->origin;
   after.sent = 0;
   return {Kind::kSetPassword, std::move(after)};
 }

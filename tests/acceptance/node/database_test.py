@@ -147,6 +147,10 @@ class Databases(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.strip()
 
+    def senders(self, name):
+        entries = json.loads(self.apps("history", "-json", name))["entries"]
+        return {each["action"]: each["identity"] for each in entries}
+
     def deployed_url(self):
         with self.engine.lock:
             name = self.engine.stacks["my-shop"]["secrets"]["db"]["name"]
@@ -196,6 +200,8 @@ class Databases(unittest.TestCase):
         self.assertIn("The old password no longer works", self.rotate("my-shop"))
         second = self.url("my-shop")
         self.assertEqual(self.deployed_url(), second)
+        self.until("the history has the rotation and its sender", lambda: len(self.senders("my-shop")) == 2)
+        self.assertEqual(self.senders("my-shop")["secret"], self.senders("my-shop")["deploy"])
         changes = "ALTER TABLE orders ADD note text; INSERT INTO orders DEFAULT VALUES; SELECT count(*) FROM orders"
         self.assertEqual(self.query(second, changes), "2")
         self.assertIn("password authentication failed", self.server.query(first).stderr)

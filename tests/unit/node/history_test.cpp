@@ -26,8 +26,8 @@ struct Scene {
   }
   // Runs a pass. A second one must find nothing to write.
   std::vector<std::string> pass(std::vector<TaskMove> moves = {}) {
-    history = next_history(history, {desired, records, services, &book, std::move(moves), 9});
-    EXPECT_TRUE(next_history(history, {desired, records, services, &book, {}, 10}) == history);
+    history = next_history(history, {desired, records, services, &book, databases, std::move(moves), 9});
+    EXPECT_TRUE(next_history(history, {desired, records, services, &book, databases, {}, 10}) == history);
     std::vector<std::string> lines;
     for (const HistoryEntry& each : history.entries)
       lines.push_back(each.name() + " " + each.change.action + " by " + each.change.origin.who + ": " + each.outcome);
@@ -38,6 +38,7 @@ struct Scene {
   AppRecords records;
   std::map<std::string, std::vector<ServiceView>> services;
   DataBook book;
+  DatabaseBook databases;
   AppHistory history;
 };
 
@@ -92,6 +93,22 @@ TEST(History, HasWhatHappensWithoutARequest) {
                                         "v5 restore by eve: failed"));
 }
 
+TEST(History, ARotationHasItsRequester) {
+  Scene scene;
+  scene.request("1", "deploy");
+  scene.reach(AppPhase::kRunning);
+  SecretVersions& secrets = scene.records["shop"].secrets;
+  secrets = {{"database_url", "1"}, {"key", "1"}};
+  scene.pass();
+  scene.databases["shop"].current.requester = Origin{"bob"};
+  scene.records["shop"].target.version = "an earlier version";
+  secrets["database_url"] = "2";
+  EXPECT_EQ(scene.pass().back(), "v2 secret by bob: succeeded");
+  EXPECT_EQ(scene.history.entries.back().version, "an earlier version");
+  secrets["key"] = "2";
+  EXPECT_EQ(scene.pass().back(), "v3 secret by terrace: succeeded");
+}
+
 TEST(History, StaysWithinItsLimitsWhateverIsRequested) {
   Scene scene;
   std::mt19937 dice(1);
@@ -102,8 +119,8 @@ TEST(History, StaysWithinItsLimitsWhateverIsRequested) {
       scene.request(std::to_string(i), app == 0 ? text : "deploy", name);
       if (dice() % 2 == 0) scene.reach(AppPhase::kRunning, name);
     }
-    scene.history =
-        next_history(std::move(scene.history), {scene.desired, scene.records, scene.services, nullptr, {}, 9});
+    scene.history = next_history(std::move(scene.history),
+                                 {scene.desired, scene.records, scene.services, nullptr, scene.databases, {}, 9});
   }
   EXPECT_EQ(scene.pass().size(), kMaxHistoryEntries);
   EXPECT_EQ(scene.history.entries.back().number, 130U);

@@ -9,11 +9,11 @@ void HistoryKeeper::note_move(std::string app, std::string detail) {
     moves_.push_back({std::move(app), std::move(detail), whole_seconds(clock_.wall())});
 }
 
-Task<Status<>> HistoryKeeper::reconcile(const DataBook* data) {
+Task<Status<>> HistoryKeeper::reconcile(const DataBook* data, const DatabaseBook& databases) {
   if (desired_.apps().empty()) co_return Status<>();
   CO_TRY(co_await stored_.load());
   AppHistory next = next_history(stored_.value(), {desired_.apps(), observed_.records(), observed_.services_by_app(),
-                                                   data, moves_, whole_seconds(clock_.wall())});
+                                                   data, databases, moves_, whole_seconds(clock_.wall())});
   if (next == stored_.value()) co_return Status<>();
   CO_TRY(co_await stored_.update(std::move(next)));
   moves_.clear();

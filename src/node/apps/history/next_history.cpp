@@ -8,6 +8,7 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
+#include "node/apps/versions/stack_settings.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -44,7 +45,7 @@ void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryV
   const DesiredApp& desired = view.desired.at(entry.app);
   const auto services = view.services.find(entry.app);
   if (entry.change.id == one_line(desired.request)) {
-    if (entry.change.origin.who != kAutomatic)
+    if (entry.version.empty() || entry.change.action != "secret")
       entry.version = one_line(desired.version);  // the look-up of tags gives it another name
     if (desired.is_removed && record == nullptr && services == view.services.end()) entry.outcome = outcome::kSucceeded;
   }
@@ -70,6 +71,14 @@ std::vector<std::string> changed_secrets(const SecretVersions& before, const Sec
   return keys;
 }
 
+// Returns who has asked for the new values of these secrets. That is known only for a database's password.
+Origin origin_of_secrets(const std::string& app, const std::vector<std::string>& keys, const DatabaseBook& databases) {
+  if (!databases.contains(app) || std::ranges::count(keys, kDatabaseSecret) == 0) return {kAutomatic};
+  const DatabaseRecord& record = databases.at(app);
+  const DatabasePassword& newest = record.next && record.sent != 0 ? *record.next : record.current;
+  return newest.requester.value_or(Origin{kAutomatic});
+}
+
 void follow_app(AppHistory& history, const std::string& app, const DesiredApp& desired, const HistoryView& view) {
   const AppRecord* record = view.records.contains(app) ? &view.records.at(app) : nullptr;
   HistoryMark& mark = history.marks[app];
@@ -84,7 +93,8 @@ void follow_app(AppHistory& history, const std::string& app, const DesiredApp& d
     // A rotation, or a value that was changed in SSM, is deployed without a request.
     if (const auto keys = changed_secrets(mark.secrets, record->secrets); !keys.empty()) {
       open = &add_entry(history, app,
-                        {desired.request, "secret", fmt::format("{}", fmt::join(keys, ", ")), view.now, {kAutomatic}});
+                        {desired.request, "secret", fmt::format("{}", fmt::join(keys, ", ")), view.now,
+                         origin_of_secrets(app, keys, view.databases)});
       open->version = record->target.version;
     }
   }

@@ -7,6 +7,7 @@
 
 #include "records/apps_report.h"
 #include "records/data_jobs.h"
+#include "records/databases.h"
 #include "records/history.h"
 
 namespace terrace::node {
@@ -26,6 +27,7 @@ struct HistoryView {
   const AppRecords& records;
   const std::map<std::string, std::vector<ServiceView>>& services;
   const DataBook* data;  // null while it is unknown
+  const DatabaseBook& databases;
   std::vector<TaskMove> moves;
   int64_t now = 0;
 };
