@@ -195,7 +195,7 @@ class Faults(BootCase):
         self.until_no_problem()
 
     def test_flannel_restarts_without_docker_or_its_registry(self) -> None:
-        self.push_image("flannel/flannel:v0.25.6", {})
+        self.push_image("flannel-io/flannel:v0.26.4", {})  # only the second registry has it
         drop_in = self.cluster / "nodes/worker/files/etc/systemd/system/flannel.service.d/lab.conf"
         drop_in.parent.mkdir(parents=True)
         drop_in.write_text(FLANNELD)

@@ -212,6 +212,20 @@ class Flannel(Script):
         self.assertEqual(self.connect("10.2.8.1/24"), [restart])
         self.assertEqual(self.read("var/lib/terrace/flannel-docker.env"), "DOCKER_OPTS=--bip=10.2.8.1/24 --mtu=8951\n")
 
+    def test_either_of_its_registries_is_enough(self):
+        self.tool("ctr", """case $4 in
+            check) cat images ;;
+            pull) grep -xF "$5" published >> images ;;
+            tag) grep -qxF "$6" images && echo "$7" >> images ;;
+        esac""")
+        hub, ghcr, own = "docker.io/flannel/flannel:1", "ghcr.io/flannel-io/flannel:1", "example.com/flannel:1"
+        for wanted, had, published, works in ((hub, hub, "", True), (hub, "", hub, True), (hub, "", ghcr, True),
+                                              (hub, "", "", False), (own, "", ghcr, False)):
+            self.write("images", had + "\n")
+            self.write("published", published)
+            done = self.run_script("flatcar/files/etc/terrace/pull-flannel-image", IMAGE=wanted)
+            self.assertEqual((done.returncode == 0, wanted in self.read("images").split()), (works, works), published)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -26,6 +26,7 @@ constexpr std::array kUnitSettings = {
     UnitSetting{"/etc/terrace/etcd.env", kEtcdImageUnit, false},
     UnitSetting{"/etc/terrace/pull-etcd-image", kEtcdImageUnit, false},
     UnitSetting{"/etc/terrace/connect-flannel", "flannel.service", false},
+    UnitSetting{"/etc/terrace/pull-flannel-image", "flannel.service", false},
     UnitSetting{"/etc/sysctl.", "systemd-sysctl.service", false},
     UnitSetting{"/etc/modules-load.d/", "systemd-modules-load.service", false},
     UnitSetting{"/etc/systemd/journald.conf", "systemd-journald.service", false},
