@@ -258,7 +258,7 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
   for (const char* code : {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration,
-                           kRebootPending, kCertificateDue, kProxy, kUpdateStuck})
+                           kRebootPending, kCertificateDue, kRoles, kProxy, kUpdateStuck})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
   const NodeVersions now = versions();
