@@ -165,7 +165,9 @@ class Calculator {
     if (type == "aws_route53_zone") return kZoneMonth;
     if (type == "aws_elb") return balancer_cost(kBalancerHour);
     if (type == "aws_lb") return balancer_cost(kApplicationBalancerHour);
-    if (type == "aws_cloudwatch_metric_alarm") return stack == "alarms" ? kAlarmMonth : kOwnMetricAlarmMonth;
+    if (type == "aws_cloudwatch_metric_alarm")
+      return stack == "alarms" && text_of(object, "metric_name") != "FailedUpdates" ? kAlarmMonth
+                                                                                    : kOwnMetricAlarmMonth;
     // The metrics are sent while the topic exists.
     if (type == "aws_sns_topic" && stack == "alarms") return kHours * 60 * kMetricRequest;
     if (type != "aws_db_instance") return 0;
