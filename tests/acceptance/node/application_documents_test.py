@@ -16,7 +16,7 @@ import world
 from polling import until
 
 PAGE = "docs/applications.md"
-PAGES = (PAGE, "docs/listed-applications.md", "docs/database.md", "platform/apps/shop/README.md")
+PAGES = (PAGE, "docs/compose.md", "docs/listed-applications.md", "docs/database.md", "platform/apps/shop/README.md")
 DOMAIN = "apps.example.com"
 YES = {"Enter a value:": "yes"}
 
