@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""volumes.py [GIB]: backs up and moves a volume of random files, next to an SQLite database that is being written, in
-a lab of one member and one worker. Compares the backup with restic alone. It needs root. TERRACE names the program."""
+"""volumes.py [GIB]: backs up, moves and restores a volume of random files, next to an SQLite database that is being
+written, in a lab of one member and one worker. Compares the backup with restic alone. It needs root. TERRACE names the
+program."""
 
 import contextlib
 import importlib
@@ -59,12 +60,17 @@ def measure(lab: Any, folder: pathlib.Path, gib: float) -> None:
             lab.run("exec", "terrace", "apps", "backup", "shop")
     with measured("a roll that moves it", writers):
         lab.run("exec", "terrace", "roll", "-auto-approve", "-all", "worker")
+    with measured("a restore", writers):
+        lab.run("exec", "terrace", "apps", "restore", "-auto-approve", "shop")
 
 
 def main() -> None:
     with tempfile.TemporaryDirectory(prefix="lab-") as name:
         image = writers_app.save_image(pathlib.Path(name, "writers.tar"))
+        began = time.time()
         with contextlib.closing(swarm.Swarm("-size=1", "-workers=1", "-backups", f"-preload={image}")) as lab:
+            lab.run("exec", "terrace", "status", "-check")
+            print(f"a healthy cluster: {time.time() - began:.1f} s", flush=True)
             lab.timeout = 3600
             measure(lab, pathlib.Path(name), float(sys.argv[1]) if sys.argv[1:] else 1)
 
