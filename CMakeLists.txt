@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(terrace VERSION 0.1.0 LANGUAGES CXX)
+project(terrace VERSION 0.2.0 LANGUAGES CXX)
 option(BUILD_TESTING "Build the tests" ON)
 option(TERRACE_MIMALLOC "Allocate with mimalloc, which makes large plans faster" ON)
 
@@ -34,6 +34,7 @@ endforeach()
 pkg_check_modules(libgvc REQUIRED libgvc) # for its headers: the command that draws loads the library
 
 include(cmake/compile_time.cmake)
+include(cmake/build_info.cmake)
 include(cmake/embed.cmake)
 
 # terrace_library(NAME [LIBRARY...] [SOURCES GLOB...]): a layer of docs/architecture.md, and the libraries that it may
@@ -77,7 +78,7 @@ terrace_library(node compose records pki PkgConfig::libnghttp2)
 terrace_library(lab node)
 terrace_library(cluster stacks node backends providers resolv)
 terrace_library(cli cluster json_format lab plugins tftest PkgConfig::ncursesw)
-target_compile_definitions(cluster PUBLIC TERRACE_VERSION="${PROJECT_VERSION}")
+target_link_libraries(node PUBLIC build_info) # not base: each commit would link every test program again
 terrace_share_templates()
 
 # Every run of a test parses and evaluates the platform, so the dev build optimises these layers.

@@ -6,32 +6,33 @@
 #include <cstring>
 #include <exception>
 #include <map>
-#include <new>
 #include <string>
 #include <vector>
 
+#include "base/build_info.h"
+#include "base/current_exception.h"
 #include "base/process_setup.h"
 #include "base/umask.h"
 #include "cli/activity.h"
 #include "cli/commands/commands.h"
-#include "cluster/version.h"
 
 namespace {
 
-// What an exception that nobody caught ends in. What it says may hold a part of what was read, and that a secret: it is
-// not shown.
+// Ends the program after an exception that nobody caught.
 [[noreturn]] void end() noexcept {
-  const char* why = "This is a bug in terrace. Please report it with the command that you ran.";
-  try {
-    if (const std::exception_ptr error = std::current_exception()) std::rethrow_exception(error);
-  } catch (const std::bad_alloc&) {
-    why = "Out of memory, or the memory limit of this process was reached.";
-  } catch (...) {
+  using namespace terrace;
+  std::fprintf(stderr, "\nError: \"terrace %s\" ended unexpectedly\n\n", cli::running_command());
+  if (is_out_of_memory()) {
+    std::fputs(
+        "Out of memory, or the memory limit of this process was reached.\n"
+        "No changes are lost. Run the same command again with more memory.\n",
+        stderr);
+  } else {
+    std::fprintf(stderr,
+                 "This is a bug in terrace. No changes are lost.\n  Cause: %s\n  Build: %s\n"
+                 "Please report it %s, with this text and your command.\n",
+                 current_exception_text().c_str(), kBuild, kWhereToReport);
   }
-  std::fprintf(stderr,
-               "\nError: \"terrace %s\" ended unexpectedly\n\n%s\nNo changes are lost. Run the same command again to "
-               "continue.\n",
-               terrace::cli::running_command(), why);
   std::fflush(nullptr);
   _exit(1);
 }

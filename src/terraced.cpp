@@ -1,6 +1,7 @@
 // terraced: the agent on every node of a cluster (docs/node.md). This file reads the command line, makes the effects
 // and runs the node's program.
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <exception>
 
@@ -14,6 +15,8 @@
 #include <string>
 #include <vector>
 
+#include "base/build_info.h"
+#include "base/current_exception.h"
 #include "node/program.h"
 
 namespace {
@@ -33,6 +36,7 @@ Commands:
   reboot-lock  Only reboot in turn with the other nodes of the role
   register     Only keep this node in the registry
   status       What the running agent says of this node, as JSON; exit code 1 where it is not well
+  version      The version and the commit of this program
 
 Options:
   -root=DIR             Where the node's files are: put before every path (default /)
@@ -81,16 +85,34 @@ Request parse(const std::vector<std::string>& arguments) {
                                                      {"register", Part::kRegister}};
   const auto part = kParts.find(request.command);
   if (part != kParts.end()) request.options.part = part->second;
-  const bool known = part != kParts.end() || request.command == "status";
+  const bool known = part != kParts.end() || request.command == "status" || request.command == "version";
   if (request.problem.empty() && !request.help && !known)
     request.problem = request.command.empty() ? "no command was given" : "unknown command " + request.command;
   return request;
+}
+
+// Prints the exception that ends the agent.
+void print_exception() {
+  using namespace terrace;
+  if (is_out_of_memory()) {
+    std::fputs("terraced: out of memory\n", stderr);
+    return;
+  }
+  std::fprintf(stderr,
+               "terraced: unexpected error: %s\nThis is a bug in terrace %s. Please report it %s, with this log.\n",
+               current_exception_text().c_str(), kBuild, kWhereToReport);
+}
+
+[[noreturn]] void end() noexcept {
+  print_exception();
+  std::abort();
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   using namespace terrace;
+  std::set_terminate(end);
   const Request request = parse(std::vector<std::string>(argv + 1, argv + argc));
   if (request.help) {
     std::fputs(kUsage, stdout);
@@ -99,6 +121,10 @@ int main(int argc, char** argv) {
   if (!request.problem.empty()) {
     std::fprintf(stderr, "terraced: %s\nFor usage, run terraced -help.\n", request.problem.c_str());
     return 1;
+  }
+  if (request.command == "version") {
+    std::printf("terraced %s\n", kBuild);
+    return 0;
   }
 
   // Nodes start it through the loader, whose name it would have.
@@ -136,8 +162,8 @@ int main(int argc, char** argv) {
   int code = 1;
   try {
     code = loop.run(program.run(stop));
-  } catch (const std::exception& error) {
-    std::fprintf(stderr, "terraced: unexpected error: %s\n", error.what());
+  } catch (...) {
+    print_exception();
   }
   loop.drop_tasks();
   return code;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/build_info.h"
 #include "base/json_fields.h"
 #include "node/boot/application_sync.h"
 #include "node/boot/bootstrap.h"
@@ -48,6 +49,7 @@ struct Program::Impl {
                 HttpServer::SlowAnswer([this](PageRequest request) { return respond(std::move(request)); })) {}
 
   Task<int> run(Event& stop) {
+    log_.write(LogLevel::kInfo, fmt::format("terraced {}", kBuild));
     effects_.loop.spawn(begin());
     effects_.loop.spawn(pass_on(stop));
     co_await stop_;
@@ -244,6 +246,7 @@ struct Program::Impl {
     if (request.path == "/health") {
       nlohmann::json document{
           {"instance", settings_.instance}, {"cluster", settings_.cluster}, {"role", settings_.role}};
+      document["build"] = kBuild;
       const bool well = role_->health(document);
       if (apps_)
         document["applications"] = nlohmann::json{{"version", apps_->version()}, {"problem", apps_->problem()}};

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/build_info.h"
 #include "base/own_process.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/generated_configuration.h"
@@ -218,6 +219,7 @@ class RootRun {
   bool write_plan() {
     plan::SavedPlan saved = operation_->saved();
     saved.settings[schema::kProvidersSetting] = providers_.selection(working_directory());
+    saved.settings["terrace"] = kBuild;
     std::string bytes = plan::encode_plan(saved, registry_);
     Status<FileError> written = context_.files.write_atomic(flags_.out, bytes, 0600);
     if (!written) fail("Failed to write plan file", written.error().message);

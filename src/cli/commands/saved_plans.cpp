@@ -202,8 +202,9 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
     context.print("{" + text + "}\n");
     return 0;
   }
-  context.print(fmt::format("Plan of the cluster {} in {}, account {}, made at {}.\n", saved.cluster, saved.region,
-                            saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s))));
+  context.print(fmt::format("Plan of the cluster {} in {}, account {}, made at {}\nby terrace {}.\n", saved.cluster,
+                            saved.region, saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s)),
+                            visible(saved.build)));
   context.print(text + total_text(context, plans));
   // The volumes are on the nodes, which `apply` asks.
   context.show(cluster::loss_warnings({.objects = cluster::data_losses(plans),

@@ -3,9 +3,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/build_info.h"
 #include "base/json_fields.h"
 #include "cli/commands/commands.h"
-#include "cluster/version.h"
 #include "plugins/lock_file.h"
 #include "plugins/package.h"
 #include "state/version.h"
@@ -23,15 +23,16 @@ int version_command(Context& context, const Arguments& arguments) {
     nlohmann::ordered_json selections = nlohmann::ordered_json::object();
     for (const auto& [source, provider] : plugins::read_lock_file(context.files, plugins::kLockFile).value)
       selections[source] = provider.version;
-    const nlohmann::ordered_json object{{"terraform_version", state::kTerraformVersion},
-                                        {"terrace_version", kVersion},
-                                        {"platform", plugins::platform()},
-                                        {"provider_selections", std::move(selections)},
-                                        {"terraform_outdated", false}};
+    nlohmann::ordered_json commit;
+    if (*kCommit != '\0') commit = kCommit;
+    const nlohmann::ordered_json object{
+        {"terraform_version", state::kTerraformVersion}, {"terrace_version", kVersion},
+        {"terrace_commit", std::move(commit)},           {"platform", plugins::platform()},
+        {"provider_selections", std::move(selections)},  {"terraform_outdated", false}};
     context.print(json_text(object, 2) + "\n");
   } else {
-    context.print(
-        fmt::format("Terraform v{} (terrace v{})\non {}\n", state::kTerraformVersion, kVersion, plugins::platform()));
+    context.print(fmt::format("Terraform v{} (terrace v{})\non {}\nterrace {}\nReport bugs {}\n",
+                              state::kTerraformVersion, kVersion, plugins::platform(), kBuild, kWhereToReport));
   }
   return 0;
 }

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/build_info.h"
 #include "base/encoding.h"
 #include "cli/views/box_layout.h"
-#include "cluster/version.h"
 
 namespace terrace::cli {
 
@@ -164,7 +164,7 @@ std::string page_text(const std::string& title, const std::string& subtitle, con
       "<header>\n<h1>{}</h1>\n<p class=\"quiet\" id=\"subtitle\">{}</p>\n"
       "<button type=\"button\" id=\"theme\" hidden>Light / dark</button>\n</header>\n"
       "<main>\n{}</main>\n<script>{}</script>\n</body>\n</html>\n",
-      is_live ? " data-live" : "", kVersion, hash_source(style), hash_source(script),
+      is_live ? " data-live" : "", kBuild, hash_source(style), hash_source(script),
       is_live ? "; connect-src 'self'" : "", html_text(title), style, html_text(title), subtitle, body, script);
 }
 

@@ -5,7 +5,6 @@
 #include "cli/block_header.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/run_view.h"
-#include "cluster/version.h"
 #include "json_format/json_values.h"
 #include "json_format/plan_json.h"
 #include "lang/function.h"

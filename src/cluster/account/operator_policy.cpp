@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "aws/provider/table.h"
+#include "base/build_info.h"
 #include "base/json_fields.h"
 #include "cluster/directory/new_cluster.h"
 
@@ -127,7 +128,8 @@ Checked<OrderedJson> statements_of(const Needs& needs, const PolicyNames& names,
       if (found.empty())
         statements.diagnostics.error(
             "An action cannot be limited to the cluster",
-            fmt::format("terrace does not know the resources of {}. This is a bug in terrace.", permission.action));
+            fmt::format("terrace does not know the resources of {}. This is a bug in terrace {}. Please report it {}.",
+                        permission.action, kBuild, kWhereToReport));
       for (PolicyScope& scope : found) {
         if (scope.resources.empty()) continue;
         auto& [held, actions] = scopes[scope.sid];

@@ -1,26 +1,24 @@
-// The file has a line with the version, the SHA-256 of the rest, and then fields: each is its length, a colon and its
-// bytes. A list is its number of elements, then the elements.
+// The file has a line with the format's number and the program's build, the SHA-256 of the rest, and then fields: each
+// is its length, a colon and its bytes. A list is its number of elements, then the elements.
 #include "cluster/run/cluster_plan.h"
 
 #include <charconv>
 
 #include <fmt/format.h>
 
+#include "base/build_info.h"
 #include "base/encoding.h"
 #include "base/text.h"
 #include "cluster/values.h"
-#include "cluster/version.h"
 
 namespace terrace::cluster {
 
 namespace {
 
 constexpr std::string_view kClusterPlanMagic = "terrace cluster plan ";
+// The build follows. Only the format's number decides whether a file can be read: other fields need another number.
+constexpr std::string_view kClusterPlanHeading = "terrace cluster plan 1, terrace ";
 constexpr std::size_t kClusterPlanDigestSize = 32;
-
-std::string cluster_plan_heading() {
-  return fmt::format("{}1, terrace {}\n", kClusterPlanMagic, kVersion);
-}
 
 // Names the fields of each structure once, for both directions.
 template <typename Fields, typename T>
@@ -145,7 +143,7 @@ bool is_cluster_plan(std::string_view bytes) {
 std::string encode_cluster_plan(const ClusterPlan& plan) {
   FieldWriter writer;
   writer(plan);
-  return cluster_plan_heading() + sha256(writer.bytes) + writer.bytes;
+  return fmt::format("{}{}\n", kClusterPlanHeading, kBuild) + sha256(writer.bytes) + writer.bytes;
 }
 
 Checked<ClusterPlan> decode_cluster_plan(std::string_view bytes, const std::string& name) {
@@ -158,12 +156,15 @@ Checked<ClusterPlan> decode_cluster_plan(std::string_view bytes, const std::stri
     return std::move(result);
   };
   if (!is_cluster_plan(bytes)) return refuse("it is not a plan file");
-  const std::string heading = cluster_plan_heading();
-  if (!bytes.starts_with(heading) && !heading.starts_with(bytes))
-    return refuse(fmt::format("another version of terrace wrote it, and this is {}", kVersion));
-  const std::string_view fields = bytes.substr(std::min(bytes.size(), heading.size() + kClusterPlanDigestSize));
+  const std::size_t line_end = bytes.find('\n');
+  if (line_end == std::string_view::npos) return refuse("it is damaged or incomplete");
+  if (!bytes.starts_with(kClusterPlanHeading))
+    return refuse(fmt::format("another version of terrace wrote it, in a format that {} can't read", kVersion));
+  result.value.build = bytes.substr(0, line_end).substr(kClusterPlanHeading.size());
+  bytes.remove_prefix(line_end + 1);
+  const std::string_view fields = bytes.substr(std::min(bytes.size(), kClusterPlanDigestSize));
   FieldReader reader(fields);
-  if (!fields.empty() && bytes.substr(heading.size(), kClusterPlanDigestSize) == sha256(fields)) {
+  if (!fields.empty() && bytes.starts_with(sha256(fields))) {
     reader(result.value);
     if (reader.has_read_all()) return result;
   }

@@ -36,6 +36,7 @@ struct ClusterPlan {
   apply::Inputs inputs;
   std::map<std::string, State> states;  // by stack
   std::vector<Stack> stacks;            // in the order of the run
+  std::string build;                    // of the program that wrote the file; set by decode_cluster_plan()
 };
 
 // Returns "harbor in us-west-2", as cluster.tfvars alone says it.

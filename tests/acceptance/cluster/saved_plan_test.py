@@ -188,7 +188,7 @@ class RunningClusterTest(cluster.AppliedCase):
             (whole[:25], "damaged or incomplete"),
             (whole[:-1], "damaged or incomplete"),
             (whole.replace(b"blue", b"grey"), "damaged or incomplete"),
-            (whole.replace(b", terrace ", b", terrace 9", 1), "another version of terrace"),
+            (whole.replace(b"plan 1,", b"plan 10,", 1), "another version of terrace"),
         ):
             (directory / "other").write_bytes(content)
             self.refused(words, "apply", "other")

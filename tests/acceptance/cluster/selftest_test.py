@@ -31,6 +31,7 @@ class Selftest(cluster.AppliedCase):
         self.assertIn("The self-test failed: health", output)
         self.assert_nothing_is_left()
         report = (self.cluster.directory / "terrace-selftest.txt").read_text()
+        self.assertTrue(report.startswith(self.terrace("version").splitlines()[2]), "the version and the commit")
         self.assertIn("etcd has not reported yet", report)
         self.assertIn("Trails of the account: 0", report)
         for private in (world.ACCOUNT, "AKIA", "test-secret-key"):

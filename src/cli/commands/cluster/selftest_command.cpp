@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/build_info.h"
 #include "base/json_fields.h"
 #include "base/own_process.h"
 #include "base/shell.h"
@@ -19,7 +20,6 @@
 #include "cluster/edits/prices.h"
 #include "cluster/emulation.h"
 #include "cluster/selftest/selftest_checks.h"
-#include "cluster/version.h"
 
 namespace terrace::cli {
 
@@ -169,7 +169,7 @@ class Selftest {
   void add(CheckResult result) {
     show(result);
     results_.push_back(std::move(result));
-    const std::string heading = fmt::format("terrace {} selftest in {}, {}{}", kVersion, cluster_.values().region,
+    const std::string heading = fmt::format("terrace {}: selftest in {}, {}{}", kBuild, cluster_.values().region,
                                             rfc3339(context_.clock.wall()),
                                             cluster::is_emulated(cluster_.aws()) ? ", against an emulator" : "");
     std::vector<std::string> literals = {cluster_.passphrase(), cluster_.aws().account_id};
