@@ -29,23 +29,28 @@ def terrace(commit: str) -> pathlib.Path:
     return user_cache.built(f"releases/{commit}", lambda folder: build(commit, folder))
 
 
+def build_clone(source: pathlib.Path) -> None:
+    """Builds the programs and the agent's archive into build/dev of a clone."""
+    # With these, the compiler's cache has the sources that are the same as in another clone.
+    environment = os.environ | {"CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
+    for command in (
+        ["cmake", "--preset=dev"],
+        ["cmake", "--build", "--preset=dev", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
+    ):
+        done = subprocess.run(
+            command, cwd=source, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
+        if done.returncode != 0:
+            raise RuntimeError(f"{' '.join(command)} failed:\n{done.stdout[-4000:]}")
+
+
 def build(commit: str, folder: pathlib.Path) -> None:
     print(f"building terrace {commit}", flush=True)
     with tempfile.TemporaryDirectory(prefix="building-", dir=folder.parent) as work:
         source, programs = pathlib.Path(work, "source"), pathlib.Path(work, "programs")
         subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, source], check=True)
-        # With these, the compiler's cache has the sources that have not changed since.
-        environment = os.environ | {"CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
-        for command in (
-            ["git", "checkout", "--quiet", "--detach", commit],
-            ["cmake", "--preset=dev"],
-            ["cmake", "--build", "--preset=dev", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
-        ):
-            done = subprocess.run(
-                command, cwd=source, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
-            )
-            if done.returncode != 0:
-                raise RuntimeError(f"{' '.join(command)} failed:\n{done.stdout[-4000:]}")
+        subprocess.run(["git", "checkout", "--quiet", "--detach", commit], cwd=source, check=True)
+        build_clone(source)
         programs.mkdir()
         for name in ("terrace", "terraced", "terraced.tar.gz"):
             shutil.copy(source / "build/dev" / name, programs)

@@ -1,5 +1,6 @@
-"""The release program as its .deb installs it. `./terrace-dev package` must have run."""
+"""terrace as users install it: from its .deb, after `./terrace-dev package`, and from a clone."""
 
+import json
 import os
 import pathlib
 import subprocess
@@ -8,6 +9,7 @@ import unittest.mock
 
 import first_cluster
 import lab
+import releases
 import world
 
 
@@ -32,6 +34,26 @@ class Installed(first_cluster.FirstClusterCase):
         self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.root / "usr/bin/terrace")))
         path = f"{self.root}/terraced.tar.gz:{os.environ['PATH']}"  # the lab's nodes run the packaged agent
         self.enterContext(unittest.mock.patch.dict(os.environ, PATH=path))
+        self.follow_the_readme()
+
+
+class Cloned(first_cluster.FirstClusterCase):
+    """Builds the last commit, without uncommitted changes. It takes the dev preset, which ccache has after `check`."""
+
+    def setUp(self) -> None:
+        self.prefix = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="installed-")))
+        with tempfile.TemporaryDirectory(prefix="clone-") as clone:
+            subprocess.run(["git", "clone", "--quiet", world.ROOT.as_uri(), clone], check=True)
+            commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=clone, text=True).strip()
+            releases.build_clone(pathlib.Path(clone))
+            install = ["cmake", "--install", "build/dev", "--prefix", self.prefix]
+            subprocess.run(install, cwd=clone, stdout=subprocess.DEVNULL, check=True)
+        version = json.loads(subprocess.check_output([self.prefix / "bin/terrace", "version", "-json"]))
+        self.assertEqual(version["terrace_commit"], commit)
+
+    def test_the_life_of_the_first_cluster(self) -> None:
+        self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.prefix / "bin/terrace")))
+        self.enterContext(unittest.mock.patch.dict(os.environ, PATH=f"{self.prefix}/bin:{os.environ['PATH']}"))
         self.follow_the_readme()
 
 

@@ -6,7 +6,7 @@ endif()
 # `check all` runs these classes, which have the label "ci": deploys, volumes, rolls, upgrades, and the installed program.
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys Settings KeepingVersions
   Disturbed Silence KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined ComingBack Operating
-  BadUpdate FedoraShape SmallNodes)
+  BadUpdate FedoraShape SmallNodes Cloned)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
   Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate)

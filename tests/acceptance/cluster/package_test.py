@@ -133,6 +133,17 @@ class PackageTest(unittest.TestCase):
         ):
             self.assertTrue((root / "usr/share" / file).exists(), file)
 
+    def test_the_checksums_cover_both(self):
+        checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.folder, text=True)
+        self.assertCountEqual(checked.splitlines(), [f"{path.name}: OK" for path in self.folder.glob("terrace*")])
+
+    def test_the_deb_has_only_the_address_that_the_program_names(self):
+        [package] = self.folder.glob("*.deb")
+        control = subprocess.check_output(["dpkg-deb", "--field", package], text=True)
+        version = subprocess.check_output([os.environ["TERRACE"], "version"], text=True)
+        address = r"https?://\S+|[^\s<]+@[^\s>]+"
+        self.assertEqual(re.findall(address, control), re.findall(address, version))
+
     def test_the_archive_with_the_c_library_alone(self):
         [archive] = self.folder.glob("*.tar.gz")
         root = self.folder / "other"
