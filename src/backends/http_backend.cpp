@@ -62,7 +62,7 @@ class HttpArguments {
     if (text("address").empty())
       diagnostics_.error("Missing backend argument",
                          "The backend \"http\" needs the argument \"address\". Write it into the block, set "
-                         "TF_HTTP_ADDRESS, or give it once: terrace init -backend-config='address=...'.");
+                         "TF_HTTP_ADDRESS, or give it once: terrace init -backend-config='address=...'");
     result.retry_max = count("retry_max", 2);
     result.retry_wait_min = std::chrono::seconds(count("retry_wait_min", 1));
     result.retry_wait_max = std::chrono::seconds(count("retry_wait_max", 30));

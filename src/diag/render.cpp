@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <tuple>
@@ -190,6 +191,40 @@ auto order_of(const Diagnostic& diagnostic) {
                     subject.valid() ? subject.start : 0, subject.valid() ? subject.end : 0);
 }
 
+// Returns whether the text begins with the name of a program that messages tell people to run, and a space.
+bool begins_with_program(std::string_view text) {
+  constexpr auto kPrograms = std::to_array<std::string_view>(
+      {"apt", "apt-get", "aws", "docker", "etcdctl", "eval", "git", "journalctl", "make", "openssl", "ssh", "sudo",
+       "systemctl", "terrace", "terraced", "terraform", "timedatectl", "tofu"});
+  const size_t space = text.find(' ');
+  return space != std::string_view::npos && std::ranges::count(kPrograms, text.substr(0, space)) > 0;
+}
+
+// Returns whether a full stop ends a sentence in the text. An ellipsis does not.
+bool has_full_stop(std::string_view text) {
+  for (size_t at = 1; at < text.size(); ++at) {
+    if (text[at] == '.' && text[at - 1] != '.' && (at + 1 == text.size() || text[at + 1] == ' ')) return true;
+  }
+  return false;
+}
+
+// Returns the end of the command that begins at `at`, or npos. A command stands in quotes, or follows a colon and ends
+// the line without a full stop.
+size_t end_of_command(std::string_view text, size_t at) {
+  constexpr size_t kNone = std::string_view::npos;
+  if (text.substr(0, at).ends_with(": ") && begins_with_program(text.substr(at)))
+    return has_full_stop(text.substr(at)) ? kNone : text.size();
+  if (text.substr(at).starts_with('(')) ++at;
+  if (at == text.size() || (text[at] != '"' && text[at] != '`') || !begins_with_program(text.substr(at + 1)))
+    return kNone;
+  // Only punctuation follows the closing quote. Others are part of an argument, such as a.b["c"].
+  for (size_t quote = text.find(text[at], at + 1); quote != kNone; quote = text.find(text[at], quote + 1)) {
+    const size_t end = std::min(text.find_first_not_of(".,;:?!)", quote + 1), text.size());
+    if (end == text.size() || text[end] == ' ') return end;
+  }
+  return kNone;
+}
+
 }  // namespace
 
 std::string wrap_words(std::string_view text, int width) {
@@ -203,10 +238,12 @@ std::string wrap_words(std::string_view text, int width) {
       spaces += text[at++];
       continue;
     }
-    size_t end = at;
-    int length = 0;
-    while (end < text.size() && text[end] != ' ' && text[end] != '\t') length += is_start(text[end++]) ? 1 : 0;
-    if (column > 0 && length <= width && column + static_cast<int>(spaces.size()) + length > width) {
+    // A command counts as one word, so that it can be copied. One that is too long still begins a line.
+    const size_t command_end = end_of_command(text, at);
+    const bool is_command = command_end != std::string_view::npos;
+    const size_t end = is_command ? command_end : std::min(text.find_first_of(" \t", at), text.size());
+    const auto length = static_cast<int>(std::ranges::count_if(text.substr(at, end - at), is_start));
+    if (column > 0 && (is_command || length <= width) && column + static_cast<int>(spaces.size()) + length > width) {
       out += '\n';
       column = 0;
       spaces.clear();

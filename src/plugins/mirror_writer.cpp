@@ -33,7 +33,7 @@ Status<std::string> add_entry(FileSystem& files, const std::string& path, const 
 Diagnostics check(const MirrorOptions& options) {
   Diagnostics diagnostics;
   if (options.folder.empty())
-    diagnostics.error("One directory is required", "Name the directory of the mirror: terrace providers mirror DIR.");
+    diagnostics.error("One directory is required", "Name the directory of the mirror: terrace providers mirror DIR");
   for (const std::string& system : options.platforms) {
     if (!RE2::FullMatch(system, "[a-z0-9]+_[a-z0-9]+"))
       diagnostics.error(

@@ -353,7 +353,7 @@ Diagnostics Backends::missing_arguments(const BackendChoice& choice, const Sourc
     if (value.has_content() && !(value.type().kind() == lang::TypeKind::kString && value.as_string().empty())) continue;
     diagnostics.error("Missing backend argument",
                       fmt::format("The backend \"{0}\" needs the argument \"{1}\". Write it into the block, or give "
-                                  "it once: terrace init -backend-config='{1}=...'.",
+                                  "it once: terrace init -backend-config='{1}=...'",
                                   choice.type, name),
                       range);
   }

@@ -356,8 +356,9 @@ int destroy_command(Context& context, const Arguments& arguments) {
 
 int refresh_command(Context& context, const Arguments& arguments) {
   RunFlags run;
-  Flags flags("refresh [options]",
-              "Updates the state to match the real infrastructure. The same as \"apply -refresh-only -auto-approve\".");
+  Flags flags(
+      "refresh [options]",
+      "Updates the state to match the real infrastructure. The same as \"terrace apply -refresh-only -auto-approve\".");
   run.add_to(flags, true, true);
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;

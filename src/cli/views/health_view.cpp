@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cli/error_causes.h"
 #include "cli/terminal.h"
+#include "diag/render.h"
 
 namespace terrace::cli {
 
@@ -20,31 +21,15 @@ using cluster::HealthState;
 using cluster::Problem;
 
 constexpr std::size_t kProblemIndent = 12;
-
-// Wraps `plain` at 120 columns, and indents every line but the first.
-std::string wrapped_paragraph(const std::string& plain) {
-  std::string lines;
-  std::size_t column = kProblemIndent;
-  for (const std::string& word : split(plain, ' ')) {
-    if (word.empty()) continue;
-    if (!lines.empty() && column + 1 + word.size() > 120) {
-      lines += "\n" + std::string(kProblemIndent, ' ');
-      column = kProblemIndent;
-    } else if (!lines.empty()) {
-      lines += ' ';
-      ++column;
-    }
-    lines += word;
-    column += word.size();
-  }
-  return lines;
-}
+constexpr int kProblemWidth = 120 - kProblemIndent;
 
 // Wraps each line of `text`, except for indented ones: these are commands to paste.
 std::string hanging(const std::string& text) {
   std::vector<std::string> lines;
   for (const std::string& line : split(visible(text), '\n')) {
-    if (!line.empty()) lines.push_back(line.starts_with("  ") ? line : wrapped_paragraph(line));
+    if (line.empty()) continue;
+    for (std::string& part : split(wrap_words(line, line.starts_with("  ") ? 0 : kProblemWidth), '\n'))
+      lines.push_back(std::move(part));
   }
   return joined(lines, "\n" + std::string(kProblemIndent, ' '));
 }

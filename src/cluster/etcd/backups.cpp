@@ -62,8 +62,8 @@ Result<ClusterReport> read_etcd_report(const Cluster& cluster) {
   Stored<ClusterReport> report = TRY(in_step(action, cluster.loop.run(kEtcdReport.read(*cluster.bucket))));
   if (report.value) return std::move(*report.value);
   return fail_with(Error::kNotFound, action + " failed",
-                   "The etcd nodes have not reported yet, so no cluster has formed (see their logs: terrace ssh etcd "
-                   "journalctl -u terraced).");
+                   "The etcd nodes have not reported yet, so no cluster has formed. To see their logs, run "
+                   "\"terrace ssh etcd journalctl -u terraced\".");
 }
 
 Result<std::string> take_snapshot(const Cluster& cluster, Reporter& reporter) {

@@ -197,8 +197,8 @@ RollStep next_roll_step(const RollView& view) {
   for (const char* process : {"Launch", "Terminate"}) {
     if (contains(group.suspended, process))
       return refusal_step(
-          fmt::format("the process {} of the group {} is suspended, so nodes would not be replaced. Resume it (aws "
-                      "autoscaling resume-processes), then roll",
+          fmt::format("the process {0} of the group {1} is suspended, so nodes would not be replaced. Resume it with "
+                      "\"aws autoscaling resume-processes --auto-scaling-group-name {1}\", then roll",
                       process, group.name));
   }
   const std::vector<Node> outdated = outdated_nodes(view);

@@ -156,7 +156,7 @@ int doctor_command(Context& context, const Arguments& arguments) {
               "too small, what the Free plan refuses, instance types that the zones do not offer, names that are "
               "taken, and everything that \"terrace plan\" refuses. Changes nothing. Exit code 1 means that \"up\" "
               "would fail. Without a name it checks all stacks, "
-              "and only warns of a quota or plan that is enough for \"up worker\".");
+              "and only warns of a quota or plan that is enough for \"terrace up worker\".");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;

@@ -129,7 +129,7 @@ int nodes_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (rest.size() > (console ? 0 : 1))
-    return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE | -console ID].");
+    return context.fail("Too many command line arguments", "Usage: terrace nodes [-json] [ROLE | -console ID]");
   ClusterAccess access(context);
   if (!context.check(access.connect())) return 1;
   if (console) return show_console(context, access, *console, json);
