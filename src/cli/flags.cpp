@@ -185,10 +185,11 @@ Status<> Flags::check_count(const Arguments& given) const {
   std::vector<std::string> names =
       split(usage_.substr(options == std::string::npos ? command_name().size() : options), ' ');
   std::erase_if(names, [](const std::string& word) { return word.empty() || word == "[options]"; });
-  const std::string usage = "Usage: terrace " + usage_;
+  const std::string usage = fmt::format(
+      "Usage: terrace {}\n\nFor more help on using this command, run:\n  terrace {} -help", usage_, command_name());
   if (given.size() > names.size() && usage_.find("...") == std::string::npos)
     return Failure{Error(Error::kRefused, "Too many command line arguments",
-                         fmt::format("Unexpected argument \"{}\". {}", given[names.size()], usage))};
+                         fmt::format("Unexpected argument \"{}\".\n{}", given[names.size()], usage))};
   const auto optional = std::ranges::find_if(names, [](const std::string& word) { return word.starts_with('['); });
   if (std::ssize(given) >= optional - names.begin()) return {};
   return Failure{Error(Error::kRefused, fmt::format("The argument {} is missing", names[given.size()]), usage)};

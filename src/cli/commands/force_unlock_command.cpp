@@ -125,13 +125,10 @@ int force_unlock_command(Context& context, const Arguments& arguments) {
   bool force = false;
   Flags flags("force-unlock [options] LOCK_ID",
               "Removes a stuck lock from a state. In a cluster directory, removes all locks of the run that holds this "
-              "lock. Only use this if that run has ended.");
+              "lock. Only use this if that run has ended. The error about the lock shows its ID.");
   flags.boolean("force", &force, "Don't ask for confirmation.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail("Lock ID missing",
-                        "Give the ID shown in the error about the lock. For example: terrace force-unlock LOCK_ID");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return is_cluster_directory(context.files) ? unlock_run(context, rest[0], force)
                                              : unlock_root(context, rest[0], force);
 }

@@ -92,7 +92,8 @@ int import_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("import [options] ADDRESS ID",
               "Imports an existing object into the state, at an address of the configuration. For the format of its "
-              "ID, see the documentation of the resource type. In a cluster directory: import STACK...|all rebuilds "
+              "ID, see the documentation of the resource type. For example: terrace import aws_vpc.main "
+              "vpc-0123456789abcdef0\n\nIn a cluster directory: import STACK...|all rebuilds "
               "lost states. It finds and imports the objects of these stacks, and of the stacks they depend on, that "
               "no state contains. It changes nothing in AWS.");
   run.add_to(flags, false, false);
@@ -107,10 +108,7 @@ int import_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (is_cluster_directory(context.files) && folder.empty() && run.state.empty())
     return import_stacks(context, run, rest);
-  if (rest.size() != 2)
-    return context.fail("The import command expects two arguments.",
-                        "Give the address in the configuration and the object's ID. For example: terrace import "
-                        "aws_vpc.main vpc-0123456789abcdef0");
+  if (!context.check(flags.check_count(rest))) return 1;
   Result<state::Address, std::string> address = state::parse_instance_address(rest[0]);
   if (!address) return context.fail("Invalid address", address.error());
   if (address->resource.mode != state::Mode::kManaged)

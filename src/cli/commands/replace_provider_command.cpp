@@ -49,9 +49,7 @@ int state_replace_provider(Context& context, const Arguments& arguments) {
   flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
   flags_of_state.add_to(flags);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 2)
-    return context.fail("Exactly two arguments expected", "Give the provider to replace and the new one.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   const std::optional<std::string> from = full_source(ascii_lower(rest[0])), to = full_source(ascii_lower(rest[1]));
   if (!from) return invalid(context, "from", rest[0]);
   if (!to) return invalid(context, "to", rest[1]);

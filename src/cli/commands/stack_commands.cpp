@@ -174,7 +174,8 @@ int up_command(Context& context, const Arguments& arguments) {
 
 int import_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
   if (names.empty())
-    return context.fail("Stack missing", "Name the stacks whose objects to import. For example: terrace import all");
+    return context.fail("The argument STACK is missing",
+                        "Name the stacks whose objects to import. For example: terrace import all");
   return run_change(context, false, [&](ClusterAccess& access) -> Status<> {
     TRY(access.read(flags.variables));
     const std::vector<std::string> selected = TRY(access.select(names, flags.only));

@@ -101,15 +101,13 @@ int state_list(Context& context, const Arguments& arguments) {
 
 int state_show(Context& context, const Arguments& arguments) {
   std::string path;
-  Flags flags("state show [options] ADDRESS", "Shows one object in the state.");
+  Flags flags("state show [options] ADDRESS",
+              "Shows one object in the state. \"terrace state list\" lists the addresses.");
   bool json = false;
   flags.boolean("json", &json, "Print it as JSON, including its sensitive values.");
   flags.text("state", &path, "PATH", "The state file.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail("Exactly one argument expected",
-                        "Give the address of one instance. To list them, run \"terrace state list\".");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   std::optional<state::State> state = read_state(context, path);
   if (!state) return 1;
   Providers providers(context, nullptr);
@@ -176,13 +174,12 @@ int state_rm(Context& context, const Arguments& arguments) {
   StateEditFlags edit;
   bool dry_run = false;
   Flags flags("state rm [options] ADDRESS...",
-              "Removes objects from the state without destroying them. terrace no longer manages them.");
+              "Removes objects from the state without destroying them. terrace no longer manages them. \"terrace state "
+              "list\" lists the addresses.");
   flags.boolean("dry-run", &dry_run, "Only show what would be removed.");
   edit.add_to(flags);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty())
-    return context.fail("At least one address is required", "To list the addresses, run \"terrace state list\".");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   std::vector<state::Address> wanted;
   for (const std::string& text : rest) {
     Result<state::Address, std::string> address = state::parse_address(text);
@@ -239,9 +236,7 @@ int state_push(Context& context, const Arguments& arguments) {
   flags.boolean("force", &force, "Also replace the state if the lineage differs or the serial is older.");
   edit.add_to(flags);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail("Exactly one argument expected", "Give the path of a state file, or \"-\" for standard input.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   std::string text;
   if (rest[0] == "-") {
     text = context.terminal.read_all();

@@ -148,9 +148,7 @@ int state_mv(Context& context, const Arguments& arguments) {
              "Move the objects to this state file. It is created if it does not exist.");
   flags.text("backup-out", &out.backup, "PATH", "Where to save a backup of that state.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 2)
-    return context.fail("Exactly two arguments expected", "Give the current address of the object and the new one.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Result<state::Address, std::string> from = state::parse_address(rest[0]);
   if (!from) return context.fail("Invalid source address", from.error());
   Result<state::Address, std::string> to = state::parse_address(rest[1]);

@@ -14,14 +14,12 @@ int set_taint(Context& context, const Arguments& arguments, bool taint) {
   bool allow_missing = false;
   Flags flags(taint ? "taint [options] ADDRESS" : "untaint [options] ADDRESS",
               taint ? "Marks an object as tainted, so that the next apply replaces it. To replace an object without "
-                      "changing the state first, use \"apply -replace\"."
+                      "changing the state first, use \"terrace apply -replace\"."
                     : "Removes the tainted mark from an object, so that the next apply does not replace it.");
   flags.boolean("allow-missing", &allow_missing, "Exit code 0 even if the object does not exist.");
   edit.add_to(flags);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail("Exactly one argument expected", "Give the address of one resource instance.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Result<state::Address, std::string> address = state::parse_instance_address(rest[0]);
   if (!address) return context.fail("Invalid address", address.error());
   if (address->resource.mode != state::Mode::kManaged)

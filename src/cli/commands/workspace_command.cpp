@@ -79,10 +79,6 @@ class Workspaces {
   std::vector<std::string> names_;
 };
 
-int wants_name(Context& context, const Arguments& rest) {
-  return rest.size() == 1 ? 0 : context.fail("Expected a single argument: NAME.", "Give the name of one workspace.");
-}
-
 int workspace_list(Context& context, const Arguments& arguments) {
   Flags flags("workspace list", "Lists the workspaces. The selected one is marked with *.");
   if (auto code = context.parse(flags, arguments)) return *code;
@@ -114,8 +110,7 @@ int workspace_new(Context& context, const Arguments& arguments) {
   flags.boolean("lock", &lock, "For compatibility with Terraform. Has no effect.");
   flags.duration("lock-timeout", &lock_timeout, "DURATION", "For compatibility with Terraform. Has no effect.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = wants_name(context, rest)) return code;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Workspaces workspaces(context);
   if (!workspaces.may_select(rest[0], true) || !workspaces.open()) return 1;
   if (workspaces.has(rest[0]))
@@ -138,8 +133,7 @@ int workspace_select(Context& context, const Arguments& arguments) {
   Flags flags("workspace select [options] NAME", "Selects a workspace.");
   flags.boolean("or-create", &or_create, "Create it if it does not exist.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = wants_name(context, rest)) return code;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Workspaces workspaces(context);
   if (!workspaces.may_select(rest[0]) || !workspaces.open()) return 1;
   const bool is_new = !workspaces.has(rest[0]);
@@ -165,8 +159,7 @@ int workspace_delete(Context& context, const Arguments& arguments) {
   flags.boolean("lock", &lock, "With -lock=false, don't lock the state during the operation.");
   flags.duration("lock-timeout", &lock_timeout, "DURATION", "How long to wait for the state lock, such as 30s or 5m.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (int code = wants_name(context, rest)) return code;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Workspaces workspaces(context);
   if (!workspaces.open()) return 1;
   const std::string& name = rest[0];

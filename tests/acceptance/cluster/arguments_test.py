@@ -1,6 +1,8 @@
-"""The commands on a cluster count their arguments by their usage lines, before they read anything."""
+"""Commands count their arguments by their usage lines, before they read anything."""
 
 import re
+import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -8,6 +10,7 @@ import world
 
 FAMILIES = (
     "alarms|apps|autorepair|backend|certs|config|elb-name|etcd|keys|machines|nodes|roll|session|ssh|updates|vpc-id"
+    "|force-unlock|new|taint|untaint|state (?:mv|push|replace-provider|rm|show)|workspace|lab"
 )
 
 
@@ -15,7 +18,8 @@ class Arguments(unittest.TestCase):
     def test_too_few_and_too_many(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="terrace-"))
         terrace = world.Terrace(folder, world.environment("http://127.0.0.1:9"))
-        manual = (world.ROOT / "docs/commands.md").read_text()
+        reference = [sys.executable, str(world.ROOT / "tools/reference"), "commands", terrace.program]
+        manual = subprocess.run(reference, capture_output=True, text=True, check=True).stdout
         pages = re.findall(rf"^## ((?:{FAMILIES})\b.*)\n\n```\nUsage: terrace \[global options\] \1(.*)", manual, re.M)
         usages = {name: rest.replace("[options]", "").split() for name, rest in pages if "<subcommand>" not in rest}
         self.assertGreater(len(usages), 45)

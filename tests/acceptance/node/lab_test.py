@@ -235,12 +235,12 @@ class Cases(lab.LabCase):
             with tempfile.NamedTemporaryFile(buffering=0) as image:
                 image.write(compress(b"a disk"))
                 self.assertIn(f"Unpack it with {program}", fails("up", "-machines", f"-image={image.name}"))
-        self.assertIn("Node missing", fails("console"))
-        self.assertIn("File missing", fails("push"))
+        self.assertIn("NODE is missing", fails("console"))
+        self.assertIn("FILE... is missing", fails("push"))
         self.assertIn("-host needs -node", fails("exec", "-host", "true"))
         self.assertIn("No lab is running", fails("status"))
         self.assertIn("No lab is running", fails("kill", "leader"))
-        self.assertIn("Node missing", fails("kill"))
+        self.assertIn("NODE... is missing", fails("kill"))
         self.assertIn("Usage: terrace lab scale", fails("scale", "many"))
         self.assertIn("was not created by a lab", fails("up", directory="/proc"))
         done = subprocess.run(

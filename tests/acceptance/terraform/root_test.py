@@ -140,7 +140,7 @@ class RootTest(unittest.TestCase):
         self.refused("-lockfile=readonly", command=("init", "-lockfile=no"))
 
     def test_a_local_lock_is_its_holders(self):
-        self.refused("Lock ID missing", command=("force-unlock",))
+        self.refused("LOCK_ID is missing", command=("force-unlock",))
         self.refused("Local state cannot be unlocked by another process", command=("force-unlock", "-force", "0123"))
 
     def test_without_approval_nothing_is_changed(self):

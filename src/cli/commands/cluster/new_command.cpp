@@ -75,27 +75,14 @@ void warn_of_neighbours(const Context& context, const std::string& directory, co
 int new_command(Context& context, const Arguments& arguments) {
   std::string region;
   std::vector<std::string> cidrs;
-  Flags flags("new NAME [options]",
+  Flags flags("new [options] NAME",
               "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.");
   flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
   flags.list("allow-ssh-cidr", &cidrs, "CIDR",
              "The addresses that may use SSH. Defaults to this machine's public address.");
   Arguments rest;
-  // The name may come before the options.
-  Arguments ordered = arguments;
-  std::string name;
-  if (!ordered.empty() && !ordered[0].starts_with("-")) {
-    name = ordered[0];
-    ordered.erase(ordered.begin());
-  }
-  if (auto code = context.parse(flags, ordered, &rest)) return *code;
-  if (name.empty() && rest.size() == 1) {
-    name = rest[0];
-    rest.clear();
-  }
-  if (name.empty() || !rest.empty())
-    return context.fail("Expected exactly one cluster name",
-                        "Give the cluster's name: terrace new NAME [-region REGION] [-allow-ssh-cidr CIDR].");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  std::string name = rest[0];
   while (name.size() > 1 && name.ends_with('/')) name.pop_back();
   if (region.empty()) region = default_region(context.environment);
   if (std::optional<std::string> problem = cluster::region_problem(region))

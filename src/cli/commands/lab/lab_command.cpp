@@ -77,8 +77,7 @@ int with_clock_subcommand(Context& context, const Arguments& arguments) {
   flags.passes_on();
   flags.integer("seconds", &seconds, "N", "How far ahead of the real time the clock is.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty()) return context.fail("Program missing", "Usage: terrace lab with-clock [options] PROGRAM.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return context.fail("Running " + rest[0], lab::run_with_clock(std::chrono::seconds(seconds), rest));
 }
 
@@ -93,16 +92,15 @@ struct Details {
 int act(Context& context, const Arguments& arguments, const std::string& verb, const std::string& description,
         const Details& details = {}, bool needs_nodes = true) {
   std::string directory;
-  Flags flags("lab " + verb + " [options] NODE...", description);
+  Flags flags("lab " + verb + (needs_nodes ? " [options] NODE..." : " [options] [NODE...]"),
+              description +
+                  "\n\nNODE is a name (etcd-1), an instance ID or a role, or leader, follower, majority or all. "
+                  "\"terrace lab status\" lists the nodes.");
   with_lab_directory(flags, &directory);
   details.flags(flags);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty() && !needs_nodes) rest = {"all", "api"};
-  if (rest.empty())
-    return context.fail("Node missing",
-                        "Give one or more nodes by name (etcd-1), instance ID or role, or as leader, follower, "
-                        "majority or all. \"terrace lab status\" lists them.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
+  if (rest.empty()) rest = {"all", "api"};
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   const std::string path = fmt::format("/{}?nodes={}{}", verb, fmt::join(rest, ","), details.query());
@@ -197,13 +195,13 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
               "Sets the size of a role, by default etcd's, in cluster.tfvars and applies it.");
   with_lab_directory(flags, &directory);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   const std::string role = rest.size() == 2 ? rest[0] : "etcd";
   const std::string number = rest.empty() ? "" : rest.back();
   const bool is_number =
       !number.empty() && number.find_first_not_of("0123456789") == std::string::npos && number.size() < 3;
-  if (rest.size() > 2 || !is_number || (role != "etcd" && role != "worker"))
-    return context.fail("Size missing", "Usage: terrace lab scale [etcd|worker] N.");
+  if (!is_number || (role != "etcd" && role != "worker"))
+    return context.fail("Expected a size, or a role and a size", "Usage: terrace lab scale [etcd|worker] N");
   const int size = std::stoi(number);
   if (role == "worker" && size > kMaxLabWorkers)
     return context.fail("Invalid number of workers", fmt::format("The number must be from 0 to {}.", kMaxLabWorkers));
@@ -229,8 +227,7 @@ int roll_subcommand(Context& context, const Arguments& arguments) {
               "Replaces every node of a role (by default etcd), one at a time, with \"terrace roll -all\".");
   with_lab_directory(flags, &directory);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() > 1) return context.fail("Too many arguments", "Usage: terrace lab roll [ROLE].");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Lab lab(context, directory);
   if (!enter_own_cluster(context, lab)) return 1;
   return inner(context, lab, {"roll", "-all", "-auto-approve", "-allow-data-loss", rest.empty() ? "etcd" : rest[0]});
@@ -258,9 +255,7 @@ int console_subcommand(Context& context, const Arguments& arguments) {
   Flags flags("lab console [options] NODE", "Prints what a node has written to its console, in all its boots.");
   with_lab_directory(flags, &directory);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.size() != 1)
-    return context.fail(rest.empty() ? "Node missing" : "Too many arguments", "Usage: terrace lab console NODE.");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
   const std::optional<Json> node = one_lab_node(context, lab, rest[0]);
@@ -277,8 +272,7 @@ int lab_push_subcommand(Context& context, const Arguments& arguments) {
       "the same names. Needs a lab with -systemd or -machines.");
   with_lab_directory(flags, &directory);
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty()) return context.fail("File missing", "Usage: terrace lab push FILE...");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   if (!are_image_archives(context, rest)) return 1;
   Lab lab(context, directory);
   if (!lab.enter()) return 1;
@@ -306,8 +300,7 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
   bool of_host = false;
   flags.boolean("host", &of_host, "With -node, always run a program of this machine, in the node's network.");
   Arguments rest;
-  if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  if (rest.empty()) return context.fail("Command missing", "Usage: terrace lab exec [options] COMMAND [ARGUMENT...].");
+  if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   if (of_host && node.empty())
     return context.fail("-host needs -node", "Without -node, the command always runs a program of this machine.");
   Lab lab(context, directory);
