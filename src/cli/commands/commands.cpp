@@ -23,42 +23,48 @@
 namespace terrace::cli {
 namespace {
 
-constexpr Command kClusterCommands[] = {
-    {"new", "Create a cluster directory", new_command, Place::kHere},
-    {"keys", "Create, find, add or delete the cluster's SSH key", keys_command},
-    {"certs", "Create, show, renew or delete the cluster's certificates", certs_command},
-    {"doctor", "Check the account and the directory before the first \"up\"", doctor_command},
-    {"up", "Create or update stacks and their dependencies", up_command},
+constexpr Command kDailyCommands[] = {
+    {"apps", "Deploy, inspect, roll back or remove applications, and set their secrets", apps_command},
     {"status", "Show the cluster's health, stacks and node groups", status_command},
-    {"down", "Destroy stacks and the stacks that depend on them", down_command},
+    {"events", "Show what has happened in the cluster, and who did it", events_command},
     {"nodes", "List the cluster's nodes", nodes_command},
     {"ssh", "Open a shell on a node", ssh_command},
-    {"events", "Show what has happened in the cluster, and who did it", events_command},
+    {"up", "Create or update stacks and their dependencies", up_command},
+    {"roll", "Replace the nodes of a role one at a time", roll_command},
     {"dashboard", "Show the status of the cluster in a browser", dashboard_command},
     {"menu", "Operate the cluster in a full-screen menu", menu_command},
-    {"roll", "Replace the nodes of a role one at a time", roll_command},
-    {"upgrade", "Update the files of a cluster directory to this version", upgrade_command},
-    {"alarms", "List or test the alarms that send email to the operators", alarms_command},
-    {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command},
-    {"backend", "Show where the states are stored, or move them", backend_command},
-    {"cloudtrail", "Create, show or delete the CloudTrail trail", cloudtrail_command},
-    {"config", "Show, compare or push the configuration of nodes", config_command},
-    {"etcd", "Show the status of etcd, create or restore snapshots", etcd_command},
-    {"image", "Compare the newest node image with the images in use", image_command},
-    {"lab", "Run a test cluster with real etcd on this machine", lab_command, Place::kHere},
-    {"machines", "List the machines registered in etcd", machines_command},
-    {"permissions", "Print the IAM policy that an operator needs", permissions_command},
-    {"selftest", "Test terrace in your AWS account, on a temporary cluster", selftest_command},
-    {"session", "Lock or unlock the whole cluster", session_command},
-    {"updates", "Show, hold or resume the updates of the nodes' operating system", updates_command},
-    {"vpc-id", "Print the VPC's ID", vpc_id_command},
 };
 
-constexpr Command kApplicationCommands[] = {
-    {"apps", "Deploy, inspect, roll back or remove applications, and set their secrets", apps_command},
+constexpr Command kSetupCommands[] = {
+    {"new", "Create a cluster directory", new_command, Place::kHere},
+    {"doctor", "Check the account and the directory before the first \"up\"", doctor_command},
+    {"keys", "Create, find, add or delete the cluster's SSH key", keys_command},
+    {"certs", "Create, show, renew or delete the cluster's certificates", certs_command},
+    {"permissions", "Print the IAM policy that an operator needs", permissions_command},
+    {"backend", "Show where the states are stored, or move them", backend_command},
+    {"cloudtrail", "Create, show or delete the CloudTrail trail", cloudtrail_command},
+    {"down", "Destroy stacks and the stacks that depend on them", down_command},
+    {"lab", "Run a test cluster with real etcd on this machine", lab_command, Place::kHere},
+    {"selftest", "Test terrace in your AWS account, on a temporary cluster", selftest_command},
+};
+
+constexpr Command kMaintenanceCommands[] = {
+    {"alarms", "List or test the alarms that send email to the operators", alarms_command},
+    {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command},
+    {"config", "Show, compare or push the configuration of nodes", config_command},
     {"database", "Restore an RDS server to a point in time", database_command},
+    {"etcd", "Show the status of etcd, create or restore snapshots", etcd_command},
+    {"image", "Compare the newest node image with the images in use", image_command},
+    {"session", "Lock or unlock the whole cluster", session_command},
+    {"updates", "Show, hold or resume the updates of the nodes' operating system", updates_command},
+    {"upgrade", "Update the files of a cluster directory to this version", upgrade_command},
+};
+
+constexpr Command kLookupCommands[] = {
     {"elb-name", "Print the DNS names of the load balancers", elb_name_command},
+    {"machines", "List the machines registered in etcd", machines_command},
     {"rds-passwords", "Print the database passwords", rds_passwords_command},
+    {"vpc-id", "Print the VPC's ID", vpc_id_command},
 };
 
 constexpr Command kTerraformCommands[] = {
@@ -85,6 +91,17 @@ constexpr Command kTerraformCommands[] = {
     {"untaint", "Remove the mark for replacement", untaint_command, Place::kRoot},
     {"version", "Show the current terrace version", version_command, Place::kHere},
     {"workspace", "List, create, select and delete workspaces", workspace_command, Place::kRoot},
+};
+
+struct CommandGroup {
+  std::string_view title;
+  std::span<const Command> commands;
+};
+
+// In the order of "terrace -help".
+constexpr CommandGroup kCommandGroups[] = {
+    {"Daily", kDailyCommands},   {"Setup", kSetupCommands},         {"Maintenance", kMaintenanceCommands},
+    {"Lookup", kLookupCommands}, {"Terraform", kTerraformCommands},
 };
 
 // The commands whose first argument is a subcommand.
@@ -116,13 +133,14 @@ std::string list_of(std::span<const Command> commands) {
 }
 
 std::string help_text() {
+  std::string lists;
+  for (const CommandGroup& group : kCommandGroups)
+    lists += fmt::format("\n{} commands:\n{}", group.title, list_of(group.commands));
   return "Usage: terrace [global options] <subcommand> [args]\n\n"
          "terrace creates and operates container clusters on AWS. A cluster consists of\n"
          "stacks: Terraform configurations with one state each. In a cluster directory,\n"
-         "up, down, plan and output take the names of stacks, or \"all\".\n\n"
-         "Cluster commands:\n" +
-         list_of(kClusterCommands) + "\nApplication commands:\n" + list_of(kApplicationCommands) +
-         "\nTerraform commands:\n" + list_of(kTerraformCommands) +
+         "up, down, plan and output take the names of stacks, or \"all\".\n" +
+         lists +
          "\nGlobal options (use these before the subcommand, if any):\n"
          "  -chdir=DIR    Switch to a different working directory before executing the\n"
          "                given subcommand.\n"
@@ -316,9 +334,7 @@ const char* running_command() {
 std::span<const Command> commands() {
   static const std::vector<Command> all = [] {
     std::vector<Command> joined;
-    std::ranges::copy(kClusterCommands, std::back_inserter(joined));
-    std::ranges::copy(kApplicationCommands, std::back_inserter(joined));
-    std::ranges::copy(kTerraformCommands, std::back_inserter(joined));
+    for (const CommandGroup& group : kCommandGroups) std::ranges::copy(group.commands, std::back_inserter(joined));
     return joined;
   }();
   return all;
