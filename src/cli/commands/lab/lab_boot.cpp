@@ -36,6 +36,17 @@ std::string pinned_etcd_version() {
   return version;
 }
 
+// Runs one of the lab's scripts that push images. The error is the end of what it wrote to standard error.
+Status<std::string> run_push_script(Context& context, Lab& lab, const std::string& script, const std::string& path) {
+  const std::string log = lab.directory() + "/push.log";
+  const Result<int> code =
+      lab.run({"sh", "-c", R"(exec "$@" 2>"$0")", log, join_path(lab::scripts_folder(lab.directory()), script), path},
+              {}, lab.directory());
+  if (!code.ok()) return Failure{code.error().message};
+  if (*code == 0) return {};
+  return Failure{end_of_log(context, log, 5)};
+}
+
 }  // namespace
 
 std::string LabBoot::stand_in() const {
@@ -159,12 +170,9 @@ bool LabBoot::kvm_works() {
 
 bool LabBoot::push_images(const std::vector<std::string>& archives) {
   for (const auto& [version, folder] : etcd_folders_) {
-    const Result<int> code =
-        lab_.run({lab::scripts_folder(lab_.directory()) + "/push-etcd", folder}, {}, lab_.directory());
+    const Status<std::string> pushed = run_push_script(context_, lab_, "push-etcd", folder);
     if (interrupts_.noted()) return false;
-    if (!code.ok() || *code != 0)
-      return context_.refuse("Cannot push the image of etcd " + version,
-                             code.ok() ? "See the message above." : code.error().message);
+    if (!pushed.ok()) return context_.refuse("Cannot push the image of etcd " + version, pushed.error());
   }
   return std::ranges::all_of(archives, [&](const std::string& each) { return push_to_lab(context_, lab_, each); });
 }
@@ -180,11 +188,8 @@ bool are_image_archives(Context& context, const std::vector<std::string>& paths)
 }
 
 bool push_to_lab(Context& context, Lab& lab, const std::string& archive) {
-  const Result<int> code = lab.run({lab::scripts_folder(lab.directory()) + "/push", std::filesystem::absolute(archive)},
-                                   {}, lab.directory());
-  if (code.ok() && *code == 0) return true;
-  return context.refuse("Cannot push the images in " + archive,
-                        code.ok() ? "See the message above." : code.error().message);
+  const Status<std::string> pushed = run_push_script(context, lab, "push", std::filesystem::absolute(archive));
+  return pushed.ok() || context.refuse("Cannot push the images in " + archive, pushed.error());
 }
 
 std::string end_of_log(Context& context, const std::string& path, size_t lines) {
