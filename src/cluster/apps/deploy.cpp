@@ -344,7 +344,7 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
         }
         return Status<>();
       }));
-  return AppRequest{app, id};
+  return AppRequest{.app = app, .id = id, .verb = "scale"};
 }
 
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service) {
@@ -358,7 +358,7 @@ Result<AppRequest> restart(Apps& apps, const std::string& app, const std::option
     for (const std::string& name : names) desired.restarts[name] = change.id.substr(0, 8);
     return {};
   }));
-  return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", true};
+  return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", "restart"};
 }
 
 Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved) {

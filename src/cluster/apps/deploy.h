@@ -14,7 +14,7 @@ struct AppRequest {
   std::string id;
   std::string heading = {};  // says what has begun
   std::string secret = {};   // the key whose new value it deploys
-  bool restarts = false;
+  std::string verb = {};     // "scale" or "restart", for a request that keeps the version
 };
 
 struct DeployedVersion {

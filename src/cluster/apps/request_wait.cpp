@@ -201,13 +201,13 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
       return run_output(apps, sources, *migration, kLinesShown).last(migration->ended);
     });
   const std::string why = app.why.empty() ? "" : app.why + "\n";
-  if (request.restarts && app.failed == app.version)
+  if (request.verb == "restart" && app.failed == app.version)
     return fail_with(Error::kOther, "Failed to restart " + app.name,
                      fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
                                  app.running(), app.desired(), app.name));
   if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && secret.empty())
     return fail_with(Error::kOther,
-                     fmt::format("Failed to {} {}", app.rejected_secrets.empty() ? "scale" : "change", app.name),
+                     fmt::format("Failed to {} {}", request.verb.empty() ? "change" : request.verb, app.name),
                      fmt::format("{}The previous numbers of tasks{} were restored.", why,
                                  app.rejected_secrets.empty() ? "" : " and values of secrets"));
   return fail_with(

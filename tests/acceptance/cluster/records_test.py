@@ -108,6 +108,17 @@ class Records(cluster.AppliedCase):
                 [self.get(key)[name] for name in ("version", "scales", "removed")], ["v1", {"web": 3}, True]
             )
 
+    def test_a_failure_names_the_request(self) -> None:
+        key = "etcd/apps/wanted/shop.json"
+
+        def roll_back(_: int, request: Any) -> None:
+            if request.method == "PUT" and key in request.path:
+                self.report(request=self.get(key)["request"], failed={"version": "v1"}, runs=[])
+
+        self.report()
+        self.proxy.after = roll_back
+        self.assertIn("Failed to scale shop", self.terrace("apps", "scale", "shop", "web=4", expect=1))
+
     def test_a_deploy_that_waits_can_be_withdrawn(self) -> None:
         self.terrace("apps", "deploy", "-detach", "apps/example")
         self.assertIn("not responding", self.terrace("apps", "status", "example", expect=1))
