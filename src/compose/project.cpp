@@ -107,7 +107,10 @@ class ProjectReader {
         }
       }
       if (files.empty())
-        throw AppProblem{fmt::format("No application in {}", project_.name), "It needs a compose.yaml."};
+        throw AppProblem{"No Compose file found",
+                         fmt::format("The folder of {} has no compose.yaml or docker-compose.yml. Add one, or name "
+                                     "another folder, as in \"terrace apps deploy apps/example\".",
+                                     project_.name)};
     }
     return files;
   }

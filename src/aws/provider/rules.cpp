@@ -12,6 +12,7 @@
 #include "aws/provider/forms.h"
 #include "aws/provider/table.h"
 #include "aws/provider/values.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 
@@ -115,7 +116,7 @@ class Checker {
   void several(const Row& row, const Value& value, const std::string& name, bool hidden) {
     if (row.rules && !row.rules->items.has(static_cast<double>(value.length())))
       diagnostics_.error("Invalid value for " + name,
-                         fmt::format("It has {} elements. It must {}.", value.length(),
+                         fmt::format("It has {}. It must {}.", count_text(value.length(), "element"),
                                      bounds_text("have", "", row.rules->items, " elements")));
     const bool ordered = value.type().kind() == lang::TypeKind::kList;
     for (std::size_t i = 0; i < value.length(); ++i) {

@@ -8,6 +8,7 @@
 
 #include "aws/models.h"
 #include "aws/provider/create.h"
+#include "base/age.h"
 #include "base/duration.h"
 #include "base/encoding.h"
 #include "base/text.h"
@@ -82,8 +83,7 @@ bool Wait::is_over(std::string what, std::string why) {
   if (context_.backend.loop().clock().monotonic() < end_) return false;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(limit_).count();
   constexpr int kMinute = 60;
-  std::string text =
-      seconds % kMinute == 0 ? fmt::format("{} minutes", seconds / kMinute) : fmt::format("{} seconds", seconds);
+  std::string text = seconds % kMinute == 0 ? count_text(seconds / kMinute, "minute") : count_text(seconds, "second");
   bool can_be_set =
       std::any_of(context_.rows.begin(), context_.rows.end(), [](const Row& row) { return row.name == "timeouts"; });
   context_.fail(std::move(what),

@@ -207,8 +207,9 @@ int validate_command(Context& context, const Arguments& arguments) {
   print_failed(context, failed, names.size());
   if (!is_valid) return 1;
   context.print(context.style("[green][bold]Success![reset] ") +
-                (is_cluster ? fmt::format("The configurations of all {} stacks are valid", names.size())
-                            : std::string("The configuration is valid")) +
+                (is_cluster && names.size() > 1
+                     ? fmt::format("The configurations of all {} stacks are valid", names.size())
+                     : std::string("The configuration is valid")) +
                 (validation.warned() ? ", but there were some\nvalidation warnings as shown above.\n\n" : ".\n\n"));
   return 0;
 }

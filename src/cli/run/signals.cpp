@@ -65,7 +65,7 @@ void Signals::received() {
   } else if (is_changing) {
     context_.terminal.print_error(
         "\nInterrupt received.\nPlease wait for terrace to exit or data loss may occur.\nGracefully shutting down: "
-        "running operations finish, then the state is saved.\nA second interrupt exits immediately.\n\n");
+        "running operations finish first.\nA second interrupt exits immediately.\n\n");
     if (context_.on_interrupt) context_.on_interrupt();
   }
 }

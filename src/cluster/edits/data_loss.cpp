@@ -27,7 +27,7 @@ std::string keeping_advice(const std::vector<DataLoss>& losses) {
         "etcd's data is deleted with its nodes. New nodes do not form a new etcd: they wait for \"terrace etcd "
         "restore\".\n";
     if (etcd->is_requested)
-      return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll etcd\".\n";
+      return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll -all etcd\".\n";
   }
   const auto tainted = std::ranges::find_if(losses, &DataLoss::is_tainted);
   if (tainted == losses.end()) return text;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/running_versions.h"
 #include "node/apps/tasks/volumes.h"
@@ -73,7 +74,7 @@ std::string volume_lines(const NodeVolumes& volumes) {
   size_t listed = 0;
   for (const auto& [instance, names] : volumes) {
     if (listed++ == kMaxNodesListed)
-      return text + fmt::format("  and {} more nodes\n", volumes.size() - kMaxNodesListed);
+      return text + fmt::format("  and {}\n", count_text(volumes.size() - kMaxNodesListed, "more node"));
     text += fmt::format("  {} has {}\n", instance, fmt::join(names, ", "));
   }
   return text;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
@@ -479,8 +480,8 @@ std::optional<CertificateWarning> warning_about(const CertificateReport& report)
              fmt::format("{} expired on {}.", report.file, pki::moment_text(report.certificate->validity.not_after)),
              renew}};
   if (report.state == CertificateState::kExpiring)
-    return {{"A certificate expires soon", fmt::format("{} is valid for {} more days.", report.file, report.days_left),
-             renew}};
+    return {{"A certificate expires soon",
+             fmt::format("{} is valid for {}.", report.file, count_text(report.days_left, "more day")), renew}};
   if (report.state == CertificateState::kStale)
     return {{"A certificate is not valid for this cluster", fmt::format("{} {}.", report.file, report.why),
              "terrace certs create"}};

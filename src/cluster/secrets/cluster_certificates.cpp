@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include "aws/objects.h"
+#include "base/age.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
 
@@ -93,7 +94,8 @@ Status<> ClusterCertificates::download() {
   }
   TRY(write_files(kCertificateFolder, files));
   TRY(record(files));
-  directory_.reporter.say(fmt::format("Downloaded {} files from s3://{} into certs/", files.size(), bucket()));
+  directory_.reporter.say(
+      fmt::format("Downloaded {} from s3://{} into certs/", count_text(files.size(), "file"), bucket()));
   return read_folder();
 }
 
@@ -256,11 +258,10 @@ Status<> ClusterCertificates::remove(bool is_approved) {
   }
   const Question question{
       "Deletion", "Do you really want to delete the cluster's certificates?",
-      fmt::format(
-          "This deletes {} files in certs/, including the CA keys, their copy in the config bucket, and the SSM "
-          "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
-          "etcd is unavailable during the switch.",
-          files.size(), parameter())};
+      fmt::format("This deletes {} in certs/, including the CA keys, their copy in the config bucket, and the SSM "
+                  "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
+                  "etcd is unavailable during the switch.",
+                  count_text(files.size(), "file"), parameter())};
   if (!is_approved) TRY(lock_->confirm(question));
   TRY(cluster().call("Deleting the published etcd CA", remove_parameter(directory_.aws(), parameter())));
   for (const std::string& key : objects)

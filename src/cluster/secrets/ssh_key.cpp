@@ -21,7 +21,11 @@ Status<> write_public_key(Directory& directory, const std::string& half) {
 Status<> write_private_key(Directory& directory, KeyPlaces& places, const std::string& text) {
   const std::string path = key_path(directory.values().name);
   places.local = text;
-  if (!places.half()) return refuse("Cannot read the private key", "It is not a private key in OpenSSH format.");
+  if (!places.half())
+    return refuse("Cannot read the stored private key",
+                  fmt::format("s3://{}/{} is not a private key in OpenSSH format. Delete that object, then run "
+                              "\"terrace keys create\" on a machine that has {}.",
+                              directory.bucket("config"), stored_key_name(directory.values().name), path));
   TRY(write_public_key(directory, *places.half()));
   TRY(on_disk("Cannot write the private key", directory.files.write_atomic(path, text, 0600)));
   directory.reporter.say(fmt::format("Created {0} and {0}.pub", path));
@@ -175,8 +179,9 @@ Status<> add_ssh_key_to_agent(Directory& directory) {
                   "run \"terrace keys create\".");
   if (!places.local) TRY(write_private_key(directory, places, *places.stored));
   if (!directory.has_variable("SSH_AUTH_SOCK"))
-    return refuse("No ssh-agent is running",
-                  "SSH_AUTH_SOCK is not set. Start an agent with: eval $(ssh-agent). Then run the same command again.");
+    return refuse(
+        "No ssh-agent is running",
+        "SSH_AUTH_SOCK is not set. Start an agent with \"eval $(ssh-agent)\". Then run the same command again.");
   return run_ssh_add(directory);
 }
 

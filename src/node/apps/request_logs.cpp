@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "aws/timestamp.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/tasks/logs.h"
 #include "node/apps/tasks/placement.h"
@@ -113,7 +114,7 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
   std::vector<std::string>& failures = collection.failures;
   if (const size_t all = failures.size(); all > kMaxNamedWorkers) {
     failures.resize(kMaxNamedWorkers);
-    failures.push_back(fmt::format("{} more workers have not answered", all - kMaxNamedWorkers));
+    failures.push_back(count_text(all - kMaxNamedWorkers, "more worker") + " did not answer");
   }
   co_return LogResponse{std::move(collection.lines), fmt::format("{}", fmt::join(failures, "; "))};
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "node/swarm/swarm.h"
 
 namespace terrace::node {
@@ -145,7 +146,7 @@ class SwarmLeader {
     const size_t count = step->removed.size() + step->changed.size();
     if (count == 0) return;
     step->kind = Kind::kWorkers;
-    step->why = count == 1 ? first : fmt::format("{}, and {} more nodes change", first, count - 1);
+    step->why = count == 1 ? first : fmt::format("{}, and changes to {}", first, count_text(count - 1, "more node"));
   }
 
   std::optional<SwarmStep> promote() const {

@@ -188,6 +188,15 @@ class KeysTest(unittest.TestCase):
         self.refused("create", words=["Cannot read the private key", "keys/harbor.pem is not a private key"])
         self.assertEqual((self.pairs(), self.key().read_text()), ({}, "nonsense"))
 
+    def test_a_stored_object_that_is_no_key(self):
+        self.bucket()
+        self.terrace("keys", "create")
+        self.s3.put_object(Bucket=BUCKET, Key=STORED, Body=b"nonsense")
+        self.refused("fetch", words=[f"s3://{BUCKET}/{STORED}", "terrace keys create"])
+        self.s3.delete_object(Bucket=BUCKET, Key=STORED)
+        self.terrace("keys", "create")
+        self.assertEqual(self.stored(), self.key().read_text())
+
     def test_without_an_agent(self):
         del self.terrace.environment["SSH_AUTH_SOCK"]
         self.assertIn("none is running", self.terrace("keys", "create"))

@@ -2,6 +2,7 @@
 fails."""
 
 import json
+import signal
 import time
 import unittest
 
@@ -108,6 +109,17 @@ class Roll(cluster.AppliedCase):
         self.assertIn("The first new node did not become ready", output)
         self.assertEqual((self.nodes(), self.size(), self.configuration()), (self.first, (1, 2), before))
         self.assertIn("are up to date and ready", self.terrace("roll", "worker"))
+
+    def test_an_interrupt_says_nothing_of_a_state(self):
+        self.register(*self.first)
+        process = self.terrace.start("roll", "-auto-approve", "-all", "worker")
+        self.addCleanup(process.kill)
+        until("a new node is launched", lambda: self.nodes() != self.first)
+        process.send_signal(signal.SIGINT)
+        output, _ = process.communicate(timeout=60)
+        self.assertEqual(process.returncode, 1)
+        self.assertNotRegex(output, r"data loss|\bstate\b")
+        self.assertLessEqual(self.first, self.nodes())
 
     def test_it_waits_for_the_tasks_of_a_node_that_went(self):
         def report(**running):

@@ -318,7 +318,7 @@ class Interruptions(AppsCase):
         }
         for compose, message in cases.items():
             self.assertIn(message, self.fails(1, "deploy", self.app("wrong", compose)))
-        self.assertIn("It needs a compose.yaml", self.fails(1, "deploy", "stacks"))
+        self.assertIn("No Compose file found", self.fails(1, "deploy", "stacks"))
         self.assertIn(
             'Invalid name "My_App"', self.fails(1, "deploy", self.app("My_App", "services: {web: {image: a}}"))
         )

@@ -180,7 +180,7 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
     return web_with("deploy: {placement: {constraints: ['" + constraint + "']}}");
   };
   expect_refusals(
-      {{{}, "No application in shop"},
+      {{{}, "No Compose file found"},
        {{{"compose.yaml", ""}}, "compose.yaml has no services"},
        {{{"compose.yaml", "services: {web: {build: .}}"}}, "web has \"build\" but no \"image\""},
        {{{"compose.yaml", "services: {web: {image: 'A:'}}"}}, "web has the invalid image"},

@@ -1,5 +1,6 @@
 // terrace certs (cluster/secrets/cluster_certificates.h).
 #include <fmt/format.h>
+#include "base/age.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster/passphrase.h"
@@ -50,8 +51,8 @@ void print_certificates(Context& context, const cluster::ClusterCertificates& ce
   for (const CertificateReport& report : certs.certificates().reports()) {
     std::string expires = "-";
     if (report.certificate)
-      expires = fmt::format("{} ({} days)", pki::moment_text(report.certificate->validity.not_after).substr(0, 10),
-                            report.days_left);
+      expires = fmt::format("{} ({})", pki::moment_text(report.certificate->validity.not_after).substr(0, 10),
+                            count_text(report.days_left, "day"));
     rows.push_back({report.file, report.purpose, expires, to_string(report.state)});
   }
   context.print(table_text(rows, context.terminal.color()) + "\n");

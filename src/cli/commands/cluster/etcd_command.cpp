@@ -53,9 +53,10 @@ std::string members_text(Context& context, const ClusterReport& report) {
     const bool up = each.member.healthy;
     const EtcdStatus& status = each.status;
     rows.push_back({each.member.name.empty() ? "(not started)" : each.member.name, fmt::format("{:x}", each.member.id),
-                    each.member.address, role_of(report, each), up ? "healthy" : "away", up ? status.version : "-",
-                    up ? std::to_string(status.term) : "-", up ? std::to_string(status.index) : "-",
-                    up ? size_text(status.database_bytes) : "-", up ? size_text(status.database_bytes_in_use) : "-"});
+                    each.member.address, role_of(report, each), up ? "healthy" : "unreachable",
+                    up ? status.version : "-", up ? std::to_string(status.term) : "-",
+                    up ? std::to_string(status.index) : "-", up ? size_text(status.database_bytes) : "-",
+                    up ? size_text(status.database_bytes_in_use) : "-"});
   }
   return table_text(rows, context.terminal.color());
 }

@@ -11,6 +11,7 @@
 #include <ncurses.h>
 #include <unistd.h>
 
+#include "base/age.h"
 #include "cli/commands/cluster/menu_model.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
@@ -84,7 +85,7 @@ class Screen {
     actions(model, height);
     log(model, height, width);
     std::string state = running.empty() ? "" : " running: terrace " + running + " (Ctrl-C interrupts)";
-    if (model.scrolled() > 0) state += fmt::format(" [{} lines below]", model.scrolled());
+    if (model.scrolled() > 0) state += fmt::format(" [{} below]", count_text(model.scrolled(), "line"));
     text(height - 2, 0, width, state, A_BOLD);
     text(height - 1, 0, width, " Arrows move  Enter run  r refresh  PgUp/Dn scroll  q quit", A_DIM);
     if (model.asks()) question(model, height, width);

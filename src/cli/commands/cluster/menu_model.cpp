@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
+
 namespace terrace::cli {
 
 namespace {
@@ -27,7 +29,7 @@ std::vector<MenuAction> stack_actions(const std::string& name) {
 
 std::string status_of(const StackState& stack) {
   std::string status = !stack.is_readable  ? std::string("cannot be read")
-                       : stack.objects > 0 ? fmt::format("{} objects", stack.objects)
+                       : stack.objects > 0 ? count_text(stack.objects, "object")
                        : stack.was_created ? std::string("taken down")
                                            : std::string("never created");
   return stack.is_locked ? status + ", locked" : status;

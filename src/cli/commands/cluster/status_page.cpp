@@ -152,8 +152,8 @@ std::string certificates_part(const ClusterStatus& status) {
   for (const cluster::CertificateReport& each : status.facts.certificates) {
     if (each.certificate)
       rows.push_back({each.file, each.purpose, to_string(each.state),
-                      fmt::format("{} ({} days)", pki::moment_text(each.certificate->validity.not_after).substr(0, 10),
-                                  each.days_left)});
+                      fmt::format("{} ({})", pki::moment_text(each.certificate->validity.not_after).substr(0, 10),
+                                  count_text(each.days_left, "day"))});
   }
   return rows.size() > 1 ? section("Certificates", table(rows)) : "";
 }

@@ -20,7 +20,7 @@ std::string etcd_role(const Json& node) {
   const Json& health = node["health"];
   if (!health.is_object() || !health.contains("etcd")) return "-";
   const Json& etcd = health["etcd"];
-  if (!etcd.contains("action")) return etcd.value("reached", false) ? "reaches it" : "away";
+  if (!etcd.contains("action")) return etcd.value("reached", false) ? "reachable" : "unreachable";
   if (etcd.value("leader", false)) return "leader";
   if (etcd.value("learner", false)) return "learner";
   return etcd.value("running", false) ? "follower" : "-";
