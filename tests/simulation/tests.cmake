@@ -9,8 +9,8 @@ function(terrace_simulation name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
-set(shared aws/timestamp base/architecture base/error base/clock base/duration base/encoding base/json_fields base/loop base/ordered_reader base/random base/text
-  node/etcd/membership)
+set(shared aws/timestamp base/age base/architecture base/error base/clock base/duration base/encoding base/json_fields
+  base/loop base/ordered_reader base/random base/text node/etcd/membership)
 list(TRANSFORM shared REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/src/\\1.cpp")
 add_library(simulation_base STATIC ${shared})
 file(GLOB records CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/records/*.cpp)
