@@ -12,6 +12,7 @@ import socketserver
 import subprocess
 import threading
 
+from . import registry_uploads
 from .registry_tokens import RegistryTokens
 
 STORE = ("127.0.0.1", 5999)
@@ -54,6 +55,7 @@ def start(folder: pathlib.Path, address: str, tokens: RegistryTokens) -> None:
                 else:
                     self.request.sendall(REFUSAL_HEAD + REFUSAL)
 
+    registry_uploads.install(STORE)
     folder.mkdir()
     (folder / "config.yml").write_text(CONFIGURATION.format(*STORE))
     with (folder / "log").open("ab") as log:

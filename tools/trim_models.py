@@ -37,7 +37,7 @@ OPERATIONS = {
         GetIpamPoolAllocations ModifyAddressAttribute RebootInstances ResetAddressAttribute
     """,
     "ecr": """
-        GetAuthorizationToken
+        CompleteLayerUpload GetAuthorizationToken InitiateLayerUpload PutImage UploadLayerPart
     """,
     "efs": """
         DescribeTags

@@ -31,7 +31,7 @@ class Selftest(lab.LabCase):
         outcomes = self.outcomes(self.account.shell("terrace selftest", "yes\n"))
         self.assertEqual(
             {name for name, outcome in outcomes.items() if outcome != "passed"},
-            {"routing-mesh", "registry", "ecr", "acm", "node-roles", "long-term"},
+            {"routing-mesh", "registry", "deploy-role", "acm", "node-roles", "long-term"},
         )
         self.assertEqual(self.account.denied(), [])
 

@@ -176,6 +176,7 @@ class PermissionsTest(unittest.TestCase):
                 sent |= {("s3", name) for name in re.findall(r'call_s3\([^,]+,\s*"(\w+)"', path.read_text())}
         sent |= {("iam", "ListRoles"), ("route53", "ListHostedZones"), ("s3", "ListBuckets")}  # doctor's table of trials
         sent -= {("rds", "DescribeDBInstances"), ("cloudtrail", "DescribeTrails")}  # selftest; these stacks' policies have them
+        sent.remove(("ecr", "DescribeRepositories"))  # the same
         sent -= {("rds", "ModifyDBInstance"), ("rds", "RestoreDBInstanceToPointInTime")}  # with the stack rds
         sent.remove(("s3", "GetBucketLocation"))  # only the deploy role gets that far
         sent.add(("ssm", "GetParameters"))  # apps deploy, through the agent's code

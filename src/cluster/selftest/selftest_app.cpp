@@ -92,6 +92,12 @@ std::string listed_compose_file(const SelftestApp& app, bool has_database) {
   return json_text(file, 2) + "\n";
 }
 
+std::string job_compose_file(const std::string& image) {
+  Json file;
+  file["services"]["job"] = {{"image", image}, {"deploy", {{"mode", "replicated-job"}, {"endpoint_mode", "dnsrr"}}}};
+  return json_text(file, 2) + "\n";
+}
+
 std::vector<ProbeLine> probe_lines(const std::string& output, int64_t since_s) {
   static const RE2 kWrites(R"re("version": ?"(\d+)")re");
   static const RE2 kFree(R"(MemAvailable: +(\d+))");

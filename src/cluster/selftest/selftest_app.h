@@ -26,6 +26,8 @@ std::string compose_file(const SelftestApp& app);
 // The application that is listed in `applications`. It logs kListedSelftestLine, and is healthy once it gets the
 // credentials of its role and, if it `has_database`, the database's URL.
 std::string listed_compose_file(const SelftestApp& app, bool has_database);
+// A version of that application whose only service runs `image` to completion.
+std::string job_compose_file(const std::string& image);
 
 // One line of a probe's log.
 struct ProbeLine {

@@ -14,6 +14,7 @@
 #include "cluster/account/https.h"
 #include "cluster/console.h"
 #include "cluster/emulation.h"
+#include "cluster/selftest/selftest_image.h"
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
 #include "lang/quote.h"
@@ -93,6 +94,7 @@ std::span<const SelftestChecks::Check> SelftestChecks::checks() {
       {"alarms", &SelftestChecks::alarms, false},
       {"task-role", &SelftestChecks::task_role, false},
       {"task-logs", &SelftestChecks::task_logs, false},
+      {"ecr", &SelftestChecks::ecr, false},
       {"ssh-tunnel", &SelftestChecks::ssh_tunnel, false},
       {"load-balancer", &SelftestChecks::load_balancer, false},
       {"https", &SelftestChecks::https, false},
@@ -111,7 +113,7 @@ std::vector<CheckResult> SelftestChecks::left_out() const {
   };
   if (!app_.uses_routing_mesh) add("routing-mesh", "On an emulator the port is published in host mode");
   add("registry", "A pull from the cluster's registry, and a node behind a load balancer, need an admiral node");
-  add("ecr", "A pull from ECR needs an image there, and a deploy role needs a workflow on GitHub");
+  add("deploy-role", "A deploy role needs a workflow on GitHub");
   add("acm", "A certificate from ACM needs a domain that is delegated to the cluster");
   add("node-roles", "Checking that a worker cannot write another node's request needs a worker's credentials");
   add("long-term",
@@ -430,6 +432,17 @@ CheckResult SelftestChecks::task_logs() {
   if (*has_line) return passed("CloudWatch has the lines that a listed application logs");
   return failed(fmt::format("No line arrived in {} within {}", group, elapsed_text(timeout_)),
                 cluster_.run({"apps", "status", kListedSelftestApp}).output);
+}
+
+CheckResult SelftestChecks::ecr() {
+  if (!was_created("applications")) return {CheckResult::Outcome::kLeftOut, "The stack applications was not created"};
+  const Result<std::string, FileError> archive = cluster_.read(agent_path(Architecture::kAmd64));
+  if (!archive) return failed(archive.error().message);
+  const std::string repository = fmt::format("{}/{}", cluster_.values().name, kListedSelftestApp);
+  const Result<std::string> image = push_agent_image(cluster_.aws().client(), repository, *archive);
+  if (!image) return failed("Cannot push an image to " + repository, image.error().message);
+  if (auto failure = deploy(kListedSelftestApp, job_compose_file(*image))) return *failure;
+  return passed("A worker pulled an image from ECR with the cluster's token, and ran it");
 }
 
 CheckResult SelftestChecks::ssh_tunnel() {

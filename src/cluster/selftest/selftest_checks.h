@@ -52,6 +52,7 @@ class SelftestChecks {
   CheckResult alarms();
   CheckResult task_role();
   CheckResult task_logs();
+  CheckResult ecr();
   CheckResult ssh_tunnel();
   CheckResult load_balancer();
   CheckResult https();

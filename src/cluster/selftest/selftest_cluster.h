@@ -40,7 +40,8 @@ class SelftestCluster {
   // unless create_folder() wrote the folder or open_folder() opened it.
   CheckResult remove();
 
-  // Writes a file of the cluster's directory.
+  // Read and write a file of the cluster's directory.
+  Result<std::string, FileError> read(const std::string& name) { return host_.files.read(directory() + "/" + name); }
   Status<FileError> write(const std::string& name, const std::string& text);
   Status<FileError> set_workers(int count);
   // Sets a variable in cluster.tfvars. A later set_workers() drops it.
