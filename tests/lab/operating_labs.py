@@ -7,6 +7,7 @@ import signal
 import time
 from typing import Any
 
+import advice
 import lab
 import swarm
 from polling import until
@@ -60,8 +61,7 @@ class Operating(ResultCase):
         (self.cluster / "page.html").write_text(PAGE)
         self.terrace("apps", "maintenance", "-page=page.html", "shop", "on")
         self.assertEqual({self.get(f"https://{HOST}/any") for _ in range(6)}, {PAGE + " 503"})
-        self.assertIn("app_maintenance", self.problems())
-        self.terrace("apps", "maintenance", "shop", "off")
+        advice.in_lab(self.swarm).fixes("app_maintenance", "terrace apps maintenance shop off")
         self.assertEqual({self.get(f"https://{HOST}/") for _ in range(6)}, {"up 200"})
         self.assertEqual(self.app("shop")["request"], before, "nothing is deployed")
 

@@ -138,7 +138,7 @@ class Judge {
         {Part::kRecords, {HealthArea::kUpkeep, "An object in the bucket"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,
-         each.is_denied ? "terrace doctor" : "terrace status"});
+         each.is_denied ? "terrace permissions -read-only" : "terrace status"});
   }
 
   // ---- etcd -----------------------------------------------------------------------------------------------------
@@ -365,20 +365,36 @@ class Judge {
   void judge_swarm() {
     if (!facts_.wants_containers) return;
     const int64_t reported_s = observed_.swarm_reported_s();
-    if (facts_.swarm && observed_.is_recent(reported_s)) return judge_applications(*facts_.swarm);
+    if (facts_.swarm && observed_.is_recent(reported_s)) {
+      for (const char* role : {"worker", "admiral"}) {
+        if (has_node_without_swarm(role)) add_swarm_off(role);
+      }
+      return judge_applications(*facts_.swarm);
+    }
     const bool nodes_run_containers = std::any_of(running_.begin(), running_.end(), [&](const std::string& id) {
       const Machine* machine = observed_.machine(id);
       return machine == nullptr || machine->metadata.contains("containers");
     });
-    if (!nodes_run_containers)
-      return add({Level::kWarning, HealthArea::kUpkeep, "swarm_off", "The nodes run without a swarm",
-                  "cluster.tfvars sets container_network, but etcd's nodes have a configuration without it.",
-                  "terrace config push -now etcd"});
+    if (!nodes_run_containers) return add_swarm_off("etcd");
     add({Level::kCritical, HealthArea::kSwarm, facts_.swarm ? "swarm_old_report" : "swarm_no_report",
          facts_.swarm ? "The swarm has not reported for " + age_text(reported_s, facts_.now_s)
                       : std::string("The swarm has not formed yet"),
          "No manager leads the swarm. Running tasks continue, but none are started or moved.",
          console_command(running_[0]), running_});
+  }
+
+  bool has_node_without_swarm(std::string_view role) const {
+    const Group* group = facts_.group(role);
+    return group != nullptr && std::ranges::any_of(group->nodes, [&](const Node& node) {
+             const Machine* machine = observed_.machine(node.id);
+             return node.in_service() && machine != nullptr && !machine->metadata.contains("containers");
+           });
+  }
+
+  void add_swarm_off(const std::string& role) {
+    add({Level::kWarning, HealthArea::kUpkeep, "swarm_off", fmt::format("The {} nodes run without a swarm", role),
+         "cluster.tfvars sets container_network, but they have a configuration without it.",
+         "terrace config push -now " + role});
   }
 
   void judge_applications(const AppsReport& report) {

@@ -159,7 +159,12 @@ void add_swarm_messages(Level level, const char* code, const char* summary, std:
     problems.push_back({level, HealthArea::kApplications, code, summary, sentence, "terrace apps"});
 }
 
-void add_backup_problems(const DataReport& data, std::vector<Problem>& problems) {
+bool has_root_ca(const HealthFacts& facts) {
+  const auto root = std::ranges::find(facts.certificates, kRootCa, &CertificateReport::name);
+  return root != facts.certificates.end() && root->certificate;
+}
+
+void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::vector<Problem>& problems) {
   for (const DataProblem& each : data.problems) {
     const std::string of = each.app.empty() ? "" : " of " + each.app;
     Problem problem{Level::kWarning, HealthArea::kApplications,
@@ -195,7 +200,7 @@ void add_backup_problems(const DataReport& data, std::vector<Problem>& problems)
         {Level::kNotice, HealthArea::kApplications, "backup_unsealed",
          "The backups can be read only with a key in the cluster's region",
          "Once the cluster has a root CA, each application's next backup stores its password for certs/.",
-         "terrace certs create"});
+         has_root_ca(facts) ? "terrace apps backup " + *data.unsealed.begin() : "terrace certs create"});
 }
 
 }  // namespace
@@ -210,7 +215,7 @@ std::vector<Problem> application_problems(const HealthFacts& facts, const AppsRe
   for (const Group& group : facts.groups) {
     for (const Node& node : group.nodes) judged.insert({node_down_text(node.id, false), node_down_text(node.id, true)});
   }
-  if (report.data) add_backup_problems(*report.data, problems);
+  if (report.data) add_backup_problems(facts, *report.data, problems);
   std::vector<std::string> news, failures;
   for (const std::string& sentence : report.problems) {
     if (!judged.contains(sentence)) (is_only_news(sentence) ? news : failures).push_back(sentence);

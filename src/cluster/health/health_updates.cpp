@@ -33,6 +33,10 @@ const BadVersion* bad_version(const std::string& product, const std::string& ver
   return found == kBadVersions.end() ? nullptr : found;
 }
 
+const BadVersion* bad_update(const HealthFacts& facts, const Machine& machine) {
+  return facts.wants_containers ? bad_version(machine.versions.os, machine.versions.update) : nullptr;
+}
+
 void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector<Problem>& problems) {
   for (const FailedUpdate& each : report.failed) {
     const bool exists = std::ranges::any_of(facts.groups, [&](const Group& group) {
@@ -51,16 +55,18 @@ void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector
          std::vector{each.instance}});
   }
   if (!report.hold || report.hold->time_s == 0) return;  // a damaged request is a problem of its own
+  const bool must_stay = std::ranges::any_of(facts.machines, [&](const auto& each) { return bad_update(facts, each); });
   problems.push_back(
       {Problem::Level::kNotice, HealthArea::kUpkeep, "updates_held", "The nodes' updates are held",
        fmt::format("{} held them {} ago{}.", report.hold->who, age_text(report.hold->time_s, facts.now_s),
                    report.hold->why.empty() ? "" : " (" + report.hold->why + ")"),
-       "terrace updates resume"});
+       must_stay ? "terrace updates status" : "terrace updates resume"});
 }
 
 // Nodes of one role with the same fault share a problem.
 void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
   std::map<std::pair<std::string, std::string>, Problem> found;  // by role and the end of the summary
+  const bool is_held = facts.etcd && facts.etcd->updates && facts.etcd->updates->hold;
   for (const Machine& machine : facts.machines) {
     const NodeVersions& versions = machine.versions;
     const auto add = [&](Problem::Level level, const char* code, std::string what, std::string cause,
@@ -76,11 +82,10 @@ void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
           (docker != nullptr ? "Docker " + versions.docker : system_text(versions)) + ", which is known to be bad",
           std::string(running->fault) + " Let the nodes update, or set os_version to another release and roll them.",
           "terrace updates status");
-    if (const BadVersion* waiting = bad_version(versions.os, versions.update);
-        facts.wants_containers && waiting != nullptr)
+    if (const BadVersion* waiting = bad_update(facts, machine))
       add(Problem::Level::kWarning, "update_bad",
           "a waiting update to " + versions.update + ", which is known to be bad", waiting->fault,
-          "terrace updates hold");
+          is_held ? "terrace updates status" : "terrace updates hold");
     if (!versions.pinned.empty() && !versions.release.empty() && versions.pinned != versions.release)
       add(Problem::Level::kNotice, "version_not_pinned",
           system_text(versions) + ", and os_version is " + versions.pinned,

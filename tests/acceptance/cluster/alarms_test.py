@@ -4,6 +4,7 @@ import datetime
 import json
 import unittest
 
+import advice
 import cluster
 import world
 
@@ -69,10 +70,8 @@ class AlarmsTest(unittest.TestCase):
         self.assertEqual(self.cloudwatch.describe_alarms()["MetricAlarms"], [])
         self.assertIn("Set alarm_emails", self.terrace("alarms", "test", expect=1))
         self.cluster.set("alarm_emails", '["Ops@example.com"]')
-        self.assertIn("alarms_missing", problems())
-
         self.moto.set_unconfirmed("Ops@example.com")
-        self.create_alarms()
+        advice.in_directory(self.terrace).fixes("alarms_missing", "terrace up alarms")
         self.assertIn("alarm_unconfirmed", problems())
         self.assertIn("Emails go to nobody.\nNot confirmed: Ops@example.com.", self.terrace("alarms", "list"))
         self.assertIn("Nobody would receive the email", self.terrace("alarms", "test", expect=1))

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import unittest
 
+import advice
 import cluster
 import world
 
@@ -213,8 +214,7 @@ class SharedStates(Case):
             self.assertIn("terrace backend s3", output)
         self.assertEqual(self.cluster.states(), {})
         self.assertIn("terrace backend s3", self.cluster.terrace("plan", "mine"))
-        problems = json.loads(self.cluster.terrace("status", "-json"))["health"]["problems"]
-        self.assertIn("state_not_shared", [each["code"] for each in problems])
+        advice.in_directory(self.cluster.terrace).fixes("state_not_shared", "terrace backend s3")
 
     def test_both_locks_stop_every_command_that_writes_a_state(self) -> None:
         terrace = self.cluster.terrace

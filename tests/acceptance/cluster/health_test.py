@@ -1,31 +1,25 @@
 """The verdict of `status`, and the wait of `up`, on an emulated AWS whose instances don't boot: the test writes the
 nodes' reports. health_labs.py does the same with real nodes."""
 
-import datetime
 import json
 import re
 import signal
 import unittest
 import urllib.request
-from collections.abc import Callable
 
 import cluster
 import world
 from polling import until
+from reports import BUCKET, Reports
 
-BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 DENIED = (403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>")
-
-
-def ago(seconds: float, form: str = "%Y-%m-%dT%H:%M:%SZ") -> str:
-    return (datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=seconds)).strftime(form)
 
 
 def words(text: str) -> str:
     return " ".join(text.replace("│", " ").split())
 
 
-class Health(unittest.TestCase):
+class Health(Reports, unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.moto = world.Moto()
@@ -46,38 +40,6 @@ class Health(unittest.TestCase):
         self.etcd, self.workers = (self.nodes(role) for role in ("etcd", "worker"))
         for key in ("status", "machines", "apps/status", "repairs", f"problems/{self.etcd[0]}"):
             self.s3.delete_object(Bucket=BUCKET, Key=f"etcd/{key}.json")
-
-    def nodes(self, role: str) -> list[str]:
-        return [node["id"] for node in json.loads(self.terrace("nodes", "-json", role))]
-
-    def put(self, key: str, document: object) -> None:
-        self.s3.put_object(Bucket=BUCKET, Key=f"etcd/{key}.json", Body=json.dumps(document))
-
-    def report(
-        self, healthy: int = 3, age: int = 0, silent: tuple[str, ...] = (), applications: tuple[dict, ...] = ()
-    ) -> None:
-        members = [
-            {
-                "id": str(number),
-                "name": name,
-                "address": f"10.10.1.{number}",
-                "learner": False,
-                "healthy": number <= healthy,
-            }
-            for number, name in enumerate(self.etcd, 1)
-        ]
-        self.put("status", {"time": ago(age), "cluster_id": "1", "leader": "1", "members": members})
-        self.put(
-            "machines",
-            {
-                "machines": [
-                    {"id": node, "address": "10.10.5.9", "metadata": {"containers": "active"}}
-                    for node in self.etcd + self.workers
-                    if node not in silent
-                ]
-            },
-        )
-        self.put("apps/status", {"time": ago(age), "applications": applications, "problems": [], "instances": []})
 
     def problems(self, *command: str, expect: int) -> list[dict]:
         return json.loads(self.terrace(*command, "-check", "-json", expect=expect))["health"]["problems"]
@@ -133,11 +95,6 @@ class Health(unittest.TestCase):
             json.loads(self.terrace("machines", "-json"))["problems"],
             [{"id": self.etcd[0], "code": "disk_missing", "message": message}],
         )
-
-    def edit(self, key: str, change: Callable[[dict], object]) -> None:
-        document = json.load(self.s3.get_object(Bucket=BUCKET, Key=f"etcd/{key}.json")["Body"])
-        change(document)
-        self.put(key, document)
 
     def test_versions_that_are_bad_or_not_the_pinned_one(self) -> None:
         good = {"os": "flatcar", "release": "4757.2.4", "docker": "28.4.0"}

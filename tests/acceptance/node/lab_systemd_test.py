@@ -2,8 +2,10 @@
 
 import os
 import pathlib
+import re
 import signal
 
+import advice
 import lab
 import lab_booted
 import swarm
@@ -42,6 +44,7 @@ class Booting(lab.LabCase):
             self.reaches_aws_by_name(one, name)
         self.units_run_on_their_disks(one)
         self.images_come_from_the_lab(one)
+        self.the_commands_of_status_work(one)
         one.etcdctl("put", "kept", "yes")
         disk_of_volumes = "df --output=source /var/lib/docker/volumes | tail -n 1"
         self.assertEqual(one.sh("worker-1", disk_of_volumes), one.sh("worker-1", "realpath /dev/xvdc"))
@@ -94,6 +97,15 @@ class Booting(lab.LabCase):
         self.assertIn("pulled\n", one.sh("worker-1", "docker run --rm web:1 /bin/echo pulled"))
         self.assertIn("manifest unknown", one.sh("worker-1", "docker pull web:2", expect=1))
         self.assertIn("no such host", one.sh("worker-1", "docker pull registry.invalid/web:1", expect=1))
+
+    def the_commands_of_status_work(self, one: BootedLab) -> None:
+        updaters = {"update-engine", "zincati", "ostree-finalize-staged"}  # only the real systems have these
+        for command in advice.commands_on_nodes():
+            if "reboot-required" in command:  # as `lab reboot` does
+                continue
+            self.assertNotEqual(one.sh("etcd-1", command), "", command)
+            for unit in set(re.findall(r"-u (\S+)", command)) - updaters:
+                self.assertNotEqual(one.journal("etcd-1", f"--unit={unit}"), "", unit)
 
     def stopped_in_order(self, one: BootedLab, name: str, *units: str) -> None:
         stops = one.sh(
