@@ -95,7 +95,7 @@ Status<> ClusterCertificates::download() {
   TRY(write_files(kCertificateFolder, files));
   TRY(record(files));
   directory_.reporter.say(
-      fmt::format("Downloaded {} from s3://{} into certs/", count_text(files.size(), "file"), bucket()));
+      fmt::format("Downloaded {} from s3://{} into certs/", count_text(std::ssize(files), "file"), bucket()));
   return read_folder();
 }
 
@@ -261,7 +261,7 @@ Status<> ClusterCertificates::remove(bool is_approved) {
       fmt::format("This deletes {} in certs/, including the CA keys, their copy in the config bucket, and the SSM "
                   "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
                   "etcd is unavailable during the switch.",
-                  count_text(files.size(), "file"), parameter())};
+                  count_text(std::ssize(files), "file"), parameter())};
   if (!is_approved) TRY(lock_->confirm(question));
   TRY(cluster().call("Deleting the published etcd CA", remove_parameter(directory_.aws(), parameter())));
   for (const std::string& key : objects)
