@@ -112,7 +112,8 @@ def main() -> int:
             flags = f"-seed {options.seed}" + " -data" * options.data
             print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} {flags}")
             return 1
-        print(f"The drill passed: {options.steps} steps, {len(scene.requests())} requests.")
+        failed = [bool(each.error) for each in scene.requests()]
+        print(f"The drill passed: {options.steps} steps, {len(failed)} requests, {sum(failed)} lost")
     return 0
 
 
