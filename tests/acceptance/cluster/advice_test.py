@@ -6,6 +6,7 @@ import time
 import unittest
 from contextlib import closing
 from typing import Any
+from xml.etree import ElementTree
 
 import advice
 import cluster
@@ -104,6 +105,20 @@ class Following(Reports, cluster.AppliedCase):
     def test_images(self) -> None:
         self.proxy.rewrite = lambda _, content: re.sub(rb"<creationDate>\d+", b"<creationDate>2020", content)
         self.assertIn("2020-", self.advice.run("image_old", "terrace image"))
+        self.moto.publish_image("Flatcar-stable-4593.2.5-hvm")
+
+        def withdraw(request: Any, content: bytes) -> bytes:
+            if request.operation != "DescribeImages":
+                return content
+            response = ElementTree.fromstring(content)
+            for images in response.findall("{*}imagesSet"):
+                images[:] = [each for each in images if each.findtext("{*}imageId") != "ami-0f1a7ca4000000001"]
+            ElementTree.register_namespace("", response.tag[1:].partition("}")[0])
+            return ElementTree.tostring(response)
+
+        self.proxy.rewrite = withdraw
+        self.advice.run("image_withdrawn", "terrace up etcd")
+        self.advice.fixes("image_withdrawn", "terrace up worker")
 
     def test_updates(self) -> None:
         versions = {"os": "flatcar", "release": "4593.2.5", "docker": "28.2.2", "update": "4757.2.1"}

@@ -5,7 +5,6 @@ import datetime
 import unittest
 import xml.etree.ElementTree as ElementTree
 
-import advice
 import cluster
 import world
 
@@ -60,9 +59,6 @@ class Images(cluster.AppliedCase):
         self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan(code=2))
         self.days, self.is_withdrawn = 10, True
         self.assertIn(f'"{FIRST}" -> "{NEXT}"', self.plan(code=2))
-        follow = advice.in_directory(self.terrace)
-        follow.run("image_withdrawn", "terrace up etcd")
-        follow.fixes("image_withdrawn", "terrace up worker")
 
     def test_an_image_that_was_asked_for_stays_whatever_its_age(self):
         self.has_next, self.days = True, 300
