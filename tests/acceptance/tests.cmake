@@ -13,7 +13,7 @@ set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator perm
 set(extended_tests life adopt referee stock older_providers faulty_provider large types_1 types_2 answers_1 answers_2
   arm64_agent container_image variables database_faults ci lives kill faults certs clone lost_states saved_plan
   documents application_documents recorded permissions policy_reach data_loss selftest package json_output dashboard
-  advice)
+  advice node_config)
 # These start before all others, and use the processors while the waiting tests wait.
 set(first_tests referee stock recorded lives)
 
