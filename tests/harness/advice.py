@@ -30,13 +30,16 @@ def commands_on_nodes() -> list[str]:
 
 
 class Advice:
-    def __init__(self, shell: Callable[[str], str], seconds: float) -> None:
-        """`shell` returns the output of a script. A problem has `seconds` to appear, and to end."""
-        self.shell, self.seconds = shell, seconds
+    def __init__(self, shell: Callable[[str], str], seconds: float, stacks: str = "") -> None:
+        """`shell` returns the output of a script. A problem has `seconds` to appear, and to end. `status` plans
+        only `stacks`, if any are named."""
+        self.shell, self.seconds, self.stacks = shell, seconds, stacks
 
     def problem(self, code: str, command: str) -> Problem | None:
-        self.last = self.shell("terrace status -check -json 2>/dev/null")
-        problems = json.loads(self.last)["health"]["problems"]
+        problems = json.loads(self.shell(f"terrace status -check -json {self.stacks} 2>/dev/null"))["health"][
+            "problems"
+        ]
+        self.last = json.dumps(problems, indent=2)
         return next((each for each in problems if each["code"] == code and each["command"].startswith(command)), None)
 
     def run(self, code: str, command: str, expect: int = 0) -> str:
@@ -66,4 +69,4 @@ def in_directory(terrace: world.Terrace) -> Advice:
 
 def in_lab(one: lab.Lab) -> Advice:
     passphrase = "TERRACE_CA_PASSPHRASE=correct horse"
-    return Advice(lambda script: one.run("exec", "env", passphrase, "sh", "-c", script, expect=None), 300)
+    return Advice(lambda script: one.run("exec", "env", passphrase, "sh", "-c", script, expect=None), 300, "iam")

@@ -1,12 +1,9 @@
 """Each command of `status` that needs real nodes fixes its problem. ./terrace-dev lab-test runs these cases."""
 
-import pathlib
 import sys
-import tempfile
 
 import advice
-import lab
-import swarm
+import lab_booted
 import world
 from data_labs import DATABASE, PLAIN, DataCase, with_deploy
 from polling import until
@@ -34,6 +31,7 @@ class Advised(DataCase):
         follow.fixes("backup_damaged", "terrace apps backup -check shop")
 
         self.swarm.run("replace", "worker-1")
+        self.swarm.until_joined(1)  # a restore needs a node
         follow.fixes("app_volume_lost", "terrace apps restore shop")
         self.assertEqual(self.read("shop_db", "/data/starts"), "start\nstart\n")
         follow.run("backup_unsealed", "terrace certs create")
@@ -68,9 +66,8 @@ class Advised(DataCase):
         self.swarm.until_joined(1)
 
     def test_a_cluster_that_gets_containers(self) -> None:
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep"], {})
-        self.begin("-empty", "-applications", f"-preload={image}")
+        self.swarm = lab_booted.BootedLab("-empty", "-containers")  # only systemd restarts an agent
+        self.addCleanup(self.swarm.close)
         self.terrace("new", "harbor", "-allow-ssh-cidr=192.0.2.1/32")
         self.cluster = self.swarm.cwd = self.swarm.cwd / "harbor"
         follow = advice.in_lab(self.swarm)
@@ -80,15 +77,17 @@ class Advised(DataCase):
         self.terrace("up", "-auto-approve", "worker")
         follow.run("swarm_off", "terrace config push -now etcd")
         follow.fixes("swarm_off", "terrace config push -now worker")
-        self.swarm.until_joined(1)
+        self.terrace("up", "-auto-approve", "-wait", "worker")
 
+    def test_roles(self) -> None:
+        self.begin_with_image("-workers=1", "-applications")
         self.set_value("applications", "{ shop = {} }")
         self.terrace("up", "-auto-approve", "applications")
-        self.aws("iam", "delete-role-policy", "--role-name=harbor-worker", "--policy-name=applications")
-        idle = {"image": "box:1", "command": ["sleep", "9999"], "logging": {"driver": "json-file"}}
-        self.deploy("shop", {"web": PLAIN | idle})
-        follow.fixes("node_roles", "terrace up applications")
+        self.aws("iam", "delete-role", "--role-name=lab-app-shop")
+        asking = "while sleep 2; do wget -qO /dev/null $$AWS_CONTAINER_CREDENTIALS_FULL_URI; done"
+        self.deploy("shop", {"web": PLAIN | {"image": "box:1", "command": ["sh", "-c", asking]}})
+        advice.in_lab(self.swarm).fixes("node_roles", "terrace up applications")
 
 
 if __name__ == "__main__":
-    lab.main()
+    lab_booted.main()
