@@ -70,7 +70,7 @@ class Noticing(lab.LabCase):
     def test_power_cuts(self) -> None:
         self.notices("kill follower", "node_restarted")
         self.notices("kill -stay leader", "etcd_member_unhealthy", "boot all")
-        self.notices("kill -stay worker", "node_not_in_swarm node_unregistered", "boot all")
+        self.notices("kill -stay worker", "group_capacity", "boot all")  # it fails EC2's status checks
         self.notices("kill -stay all", "etcd_old_report etcd_no_quorum", "boot all")
         self.notices("reboot worker", "node_restarted")
 
