@@ -134,7 +134,7 @@ class Stack:
         self.planning = longest([call for call in run.calls if call[1] <= first])
         self.own = {address: longest([call for call in run.calls if start <= call[0] and call[1] <= end])
                     for address, (start, end) in windows.items()}
-        state = json.loads((self.directory / "terraform.tfstate").read_text())
+        state = json.loads((self.directory / "terraform.tfstate").read_text()) if windows else {"resources": []}
         self.after = {}
         for resource in state["resources"]:
             place = ".".join(filter(None, (resource.get("module"), resource["type"], resource["name"])))
