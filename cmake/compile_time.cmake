@@ -1,5 +1,5 @@
 # Most of a source's compile time goes into templates that its neighbours use, too. Two measures compile them less
-# often. docs/performance.md has the times.
+# often.
 
 # 1. CMake's unity build, with one group for each folder. -DTERRACE_UNITY_BUILD=OFF turns it off.
 option(TERRACE_UNITY_BUILD "Compile the sources of a folder together" ON)
