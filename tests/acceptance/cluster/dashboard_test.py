@@ -13,7 +13,7 @@ import browser
 import cluster
 import missing
 import world
-from health_test import BUCKET, ago
+from reports import BUCKET, ago
 from pages_test import EVIL
 from polling import until
 
