@@ -3,6 +3,7 @@ user's cache."""
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -19,6 +20,13 @@ def etcd(version: str) -> pathlib.Path:
     if not built.stdout:
         raise RuntimeError(f"building etcd {version} needs Go on PATH")
     return pathlib.Path(built.stdout.strip())
+
+
+def etcd_version(commit: str) -> str:
+    """Returns the version of etcd that new clusters of this commit run."""
+    show = ["git", "show", f"{commit}:platform/nodes/etcd/files/etc/terrace/etcd.env"]
+    (version,) = re.findall(r"(?m)^ETCD_IMAGE=.*:v(.+)$", subprocess.check_output(show, cwd=ROOT, text=True))
+    return version
 
 
 def terrace(commit: str) -> pathlib.Path:

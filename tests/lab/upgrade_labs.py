@@ -157,7 +157,7 @@ class FromTheLastRelease(UpgradeCase):
         self.one.run("exec", program, "apps", "deploy", str(folder))
 
     def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
-        self.create(releases.LAST, NEW_ETCD, members=1, workers=1)
+        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.upgrade()
