@@ -36,9 +36,8 @@ class Advice:
         self.shell, self.seconds, self.stacks = shell, seconds, stacks
 
     def problem(self, code: str, command: str) -> Problem | None:
-        problems = json.loads(self.shell(f"terrace status -check -json {self.stacks} 2>/dev/null"))["health"][
-            "problems"
-        ]
+        status = json.loads(self.shell(f"terrace status -check -json {self.stacks} 2>/dev/null"))
+        problems = status["health"]["problems"]
         self.last = json.dumps(problems, indent=2)
         return next((each for each in problems if each["code"] == code and each["command"].startswith(command)), None)
 

@@ -1,21 +1,17 @@
 """Each command of `status` that needs real nodes fixes its problem. ./terrace-dev lab-test runs these cases."""
 
-import sys
-
 import advice
 import lab_booted
 import world
-from data_labs import DATABASE, PLAIN, DataCase, with_deploy
+from backup_labs import BUCKET, BackupCase
+from data_labs import DATABASE, PLAIN, with_deploy
 from polling import until
 
 CLOUDINIT = f"s3://{world.ACCOUNT}-lab-cloudinit"
-BACKUPS = f"s3://{world.ACCOUNT}-lab-backups"
+BACKUPS = f"s3://{BUCKET}"
 
 
-class Advised(DataCase):
-    def aws(self, *words: str) -> str:
-        return self.swarm.run("exec", sys.executable, "-m", "awscli", *words)
-
+class Advised(BackupCase):
     def test_data(self) -> None:
         self.begin_with_image("-workers=1", "-backups")
         follow = advice.in_lab(self.swarm)
