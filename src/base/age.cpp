@@ -6,10 +6,6 @@
 
 namespace terrace {
 
-std::string count_text(int64_t number, std::string_view unit) {
-  return fmt::format("{} {}{}", number, unit, number == 1 ? "" : "s");
-}
-
 std::string age_text(int64_t then_s, int64_t now_s) {
   if (then_s <= 0) return "-";
   const int64_t seconds = std::max<int64_t>(now_s - then_s, 0);

@@ -1,6 +1,7 @@
 // Formats ages and counts for output.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -14,7 +15,9 @@ inline int64_t whole_seconds(Duration duration) {
 }
 
 // Returns "1 node" or "3 nodes".
-std::string count_text(int64_t number, std::string_view unit);
+std::string count_text(std::integral auto number, std::string_view unit) {
+  return std::to_string(number).append(" ").append(unit).append(number == 1 ? "" : "s");
+}
 
 // Returns the time from `then_s` to `now_s` (Unix seconds), such as "3 days" or "8 seconds"; "-" if `then_s` is unset.
 std::string age_text(int64_t then_s, int64_t now_s);

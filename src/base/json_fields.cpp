@@ -26,9 +26,9 @@ std::string text_in(const Document* value) {
   return value != nullptr && value->is_string() ? value->template get<std::string>() : std::string();
 }
 
-std::optional<uint64_t> number_in(const std::string& text, int base) {
+std::optional<uint64_t> number_in(const std::string& text) {
   uint64_t value = 0;
-  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (fault != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return value;
 }
@@ -90,7 +90,7 @@ bool flag_at(const Json& object, const char* key) {
 uint64_t number_at(const Json& object, const char* key) {
   const Json* found = find(object, key);
   if (found == nullptr) return 0;
-  if (found->is_string()) return number_in(found->get<std::string>(), 10).value_or(0);
+  if (found->is_string()) return number_in(found->get<std::string>()).value_or(0);
   return number_in(*found).value_or(0);
 }
 
@@ -110,25 +110,6 @@ std::string need_text(const Json& object, const char* key) {
   const Json* found = find(object, key);
   if (found == nullptr || !found->is_string()) refuse(key, "text");
   return found->get<std::string>();
-}
-
-bool need_flag(const Json& object, const char* key) {
-  const Json* found = find(object, key);
-  if (found == nullptr || !found->is_boolean()) refuse(key, "true or false");
-  return found->get<bool>();
-}
-
-uint64_t need_number(const Json& object, const char* key) {
-  const Json* found = find(object, key);
-  const std::optional<uint64_t> number = found == nullptr ? std::nullopt : number_in(*found);
-  if (!number) refuse(key, "a whole number");
-  return *number;
-}
-
-uint64_t need_id(const Json& object, const char* key) {
-  const std::optional<uint64_t> id = number_in(text_at(object, key), 16);
-  if (!id) refuse(key, "an id in hexadecimal");
-  return *id;
 }
 
 std::string id_text(uint64_t id) {

@@ -31,10 +31,8 @@ const nlohmann::json& object_at(const nlohmann::json& object, const char* key);
 // ---- Required members. Each throws std::invalid_argument with the member's name. ----
 
 std::string need_text(const nlohmann::json& object, const char* key);
-bool need_flag(const nlohmann::json& object, const char* key);
-uint64_t need_number(const nlohmann::json& object, const char* key);
-// Reads an etcd ID. IDs are stored in hexadecimal, because many JSON readers round 64-bit numbers.
-uint64_t need_id(const nlohmann::json& object, const char* key);
+
+// Formats an etcd ID. IDs are stored in hexadecimal, because many JSON readers round 64-bit numbers.
 std::string id_text(uint64_t id);
 
 // Parses a JSON object. Throws std::invalid_argument for any other text.

@@ -52,6 +52,10 @@ std::vector<std::string> split(std::string_view text, char at) {
   }
 }
 
+bool has_word(std::string_view words, std::string_view word) {
+  return std::ranges::count(split(words, ' '), word) > 0;
+}
+
 std::string joined(const std::vector<std::string>& words, std::string_view separator) {
   return fmt::format("{}", fmt::join(words, separator));
 }

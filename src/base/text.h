@@ -17,6 +17,8 @@ std::string_view trim(std::string_view text);
 
 // Splits at every separator and keeps empty parts.
 std::vector<std::string> split(std::string_view text, char at);
+// Returns whether `word` is one of `words`, which spaces separate.
+bool has_word(std::string_view words, std::string_view word);
 std::string joined(const std::vector<std::string>& words, std::string_view separator = ", ");
 
 // Returns the Levenshtein distance, in bytes.

@@ -115,10 +115,9 @@ class Checker {
 
   void several(const Row& row, const Value& value, const std::string& name, bool hidden) {
     if (row.rules && !row.rules->items.has(static_cast<double>(value.length())))
-      diagnostics_.error(
-          "Invalid value for " + name,
-          fmt::format("It has {}. It must {}.", count_text(static_cast<int64_t>(value.length()), "element"),
-                      bounds_text("have", "", row.rules->items, " elements")));
+      diagnostics_.error("Invalid value for " + name,
+                         fmt::format("It has {}. It must {}.", count_text(value.length(), "element"),
+                                     bounds_text("have", "", row.rules->items, " elements")));
     const bool ordered = value.type().kind() == lang::TypeKind::kList;
     for (std::size_t i = 0; i < value.length(); ++i) {
       const Value& element = value.elements()[i];

@@ -185,10 +185,6 @@ constexpr ScopeRow kScopes[] = {
     {"ssm", "Parameters", "*", "ssm:{r}:{a}:parameter/{c}/*"},
 };
 
-bool has_word(std::string_view words, std::string_view word) {
-  return std::ranges::count(split(words, ' '), word) > 0;
-}
-
 // "monitoring.rds" as "MonitoringRds": letters and digits are all that a Sid may have.
 std::string sid_word(std::string_view text) {
   std::string word;

@@ -109,9 +109,8 @@ class ServerRestore {
     const Duration wanted = aws::parse_timestamp(time).value();
     const Duration latest = aws::parse_timestamp(text_at(server, "LatestRestorableTime")).value_or(cluster_.aws_time());
     if (wanted <= latest && latest - wanted <= std::chrono::hours(24 * (days + 1))) return {};
-    return refuse(
-        fmt::format("{} can't be restored to {}", name_, time),
-        fmt::format("RDS keeps {} up to {}.", count_text(static_cast<int64_t>(days), "day"), rfc3339(latest)));
+    return refuse(fmt::format("{} can't be restored to {}", name_, time),
+                  fmt::format("RDS keeps {} up to {}.", count_text(days, "day"), rfc3339(latest)));
   }
 
   Status<> check_same_restore(const nlohmann::json& server, const std::string& time) const {

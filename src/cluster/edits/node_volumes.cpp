@@ -74,8 +74,7 @@ std::string volume_lines(const NodeVolumes& volumes) {
   size_t listed = 0;
   for (const auto& [instance, names] : volumes) {
     if (listed++ == kMaxNodesListed)
-      return text +
-             fmt::format("  and {}\n", count_text(static_cast<int64_t>(volumes.size() - kMaxNodesListed), "more node"));
+      return text + fmt::format("  and {}\n", count_text(volumes.size() - kMaxNodesListed, "more node"));
     text += fmt::format("  {} has {}\n", instance, fmt::join(names, ", "));
   }
   return text;

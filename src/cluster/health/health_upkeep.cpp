@@ -136,7 +136,7 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
         fmt::format("The stack {} has a state, but no folder", each.name),
         fmt::format("{} has {}. To manage them again, restore the files of stacks/{}. To keep them without terrace:\n"
                     "  {}\nTo destroy them:",
-                    each.place, count_text(static_cast<int64_t>(each.objects), "object"), each.name, each.keep_command),
+                    each.place, count_text(each.objects, "object"), each.name, each.keep_command),
         each.destroy_command);
   for (const std::string& name : facts.unshared_stacks)
     add(Problem::Level::kWarning, "state_not_shared", fmt::format("The stack {} keeps its state on one machine", name),
@@ -154,7 +154,7 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
         each.is_denied ? "terrace permissions -read-only" : "terrace status");
   if (facts.withheld_records > 0)
     add(Problem::Level::kNotice, "records_unchecked",
-        count_text(static_cast<int64_t>(facts.withheld_records), "private record") + " in the bucket went unchecked",
+        count_text(facts.withheld_records, "private record") + " in the bucket went unchecked",
         "These credentials may not read applications' files or the swarm's token. With an operator's, run:",
         "terrace status");
   if (!facts.additions_skipped.empty())

@@ -203,7 +203,7 @@ Diagnostics name_folderless_states(Directory& directory, const std::vector<std::
     diagnostic.detail = fmt::format(
         "{} has {}, which this command leaves in AWS.{}\n\nTo manage them again, restore the files of stacks/{}. To "
         "destroy them:\n  {}\nTo keep them without terrace:\n  {}",
-        each.place, count_text(static_cast<int64_t>(each.objects), "object"),
+        each.place, count_text(each.objects, "object"),
         used.empty() ? "" : fmt::format(" They depend on {}, so nothing was destroyed.", joined(used)), each.name,
         each.destroy_command, each.keep_command);
     found.diagnostics.add(std::move(diagnostic));

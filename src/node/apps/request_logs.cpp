@@ -114,7 +114,7 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
   std::vector<std::string>& failures = collection.failures;
   if (const size_t all = failures.size(); all > kMaxNamedWorkers) {
     failures.resize(kMaxNamedWorkers);
-    failures.push_back(count_text(static_cast<int64_t>(all - kMaxNamedWorkers), "more worker") + " did not answer");
+    failures.push_back(count_text(all - kMaxNamedWorkers, "more worker") + " did not answer");
   }
   co_return LogResponse{std::move(collection.lines), fmt::format("{}", fmt::join(failures, "; "))};
 }

@@ -146,9 +146,7 @@ class SwarmLeader {
     const size_t count = step->removed.size() + step->changed.size();
     if (count == 0) return;
     step->kind = Kind::kWorkers;
-    step->why = count == 1 ? first
-                           : fmt::format("{}, and changes to {}", first,
-                                         count_text(static_cast<int64_t>(count) - 1, "more node"));
+    step->why = count == 1 ? first : fmt::format("{}, and changes to {}", first, count_text(count - 1, "more node"));
   }
 
   std::optional<SwarmStep> promote() const {

@@ -27,10 +27,6 @@ constexpr const char* kLocalLogDrivers = "json-file local journald none";
 constexpr const char* kOfAnother = " of another application";
 constexpr const char* kContainer = "TaskTemplate.ContainerSpec";
 
-bool is_among(const std::string& word, const std::string& words) {
-  return std::ranges::count(split(words, ' '), word) > 0;
-}
-
 std::string shown(const Json& value) {
   constexpr size_t kMaxShown = 100;
   return (value.is_string() ? value.get<std::string>() : json_text(value)).substr(0, kMaxShown);
@@ -44,7 +40,7 @@ bool matches(const Json& value, const RE2& pattern) {
 
 AllowList::Check only(std::string what, std::string words) {
   return [what = std::move(what), words = std::move(words)](const Json& value) {
-    return value == "" || is_among(shown(value), words) ? "" : what + " " + shown(value);
+    return value == "" || has_word(words, shown(value)) ? "" : what + " " + shown(value);
   };
 }
 
@@ -53,7 +49,7 @@ AllowList::Check only_labels(std::string own) {
     constexpr std::string_view kPrefix = "terrace.";
     for (const auto& [key, value] : labels.items()) {
       const std::string name = labels.is_array() ? split(shown(value) + "=", '=').front() : key;
-      if (name.starts_with(kPrefix) && !is_among(name.substr(kPrefix.size()), own)) return "the label " + name;
+      if (name.starts_with(kPrefix) && !has_word(own, name.substr(kPrefix.size()))) return "the label " + name;
     }
     return {};
   };
@@ -82,14 +78,14 @@ std::string forbidden_image(const ListedApp& listed, const Json& value) {
 // Docker's own process sends the lines, with the node's network and role.
 std::string forbidden_logging(const Listing& listing, const std::string& driver, const Json& options) {
   const bool is_own = driver == "awslogs" && options == awslogs_options(listing);
-  return driver.empty() || is_own || is_among(driver, kLocalLogDrivers) ? "" : "the logging driver " + driver;
+  return driver.empty() || is_own || has_word(kLocalLogDrivers, driver) ? "" : "the logging driver " + driver;
 }
 
 std::string forbidden_mount(const Json& mount, const char* type_key, const char* source_key) {
   static const RE2 kShortVolume(R"([[:alnum:]][\w.-]+:/.*|/[^:]*)");
   if (!mount.is_object()) return matches(mount, kShortVolume) ? "" : "the bind mount " + shown(mount);
   const std::string type = text_at(mount, type_key);
-  if (is_among(type, "volume tmpfs")) return {};
+  if (has_word("volume tmpfs", type)) return {};
   return fmt::format("the {} mount {}", type.empty() ? "bind" : type, text_at(mount, source_key));
 }
 
