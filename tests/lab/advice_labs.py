@@ -27,11 +27,6 @@ class Advised(BackupCase):
         follow.fixes("backup_damaged", "terrace apps backup -check shop")
 
         self.swarm.run("replace", "worker-1")
-        self.swarm.until_joined(1)
-        # A restore does not wait for a node that accepts tasks.
-        (new,) = self.swarm.nodes("worker").values()
-        state = "node", "ls", f"--filter=node.label=instance={new['id']}", "--format={{.Status}} {{.Availability}}"
-        until("the new worker accepts tasks", lambda: self.swarm.docker("etcd-1", *state) == "Ready Active\n")
         follow.fixes("app_volume_lost", "terrace apps restore shop")
         self.assertEqual(self.read("shop_db", "/data/starts"), "start\nstart\n")
         follow.run("backup_unsealed", "terrace certs create")

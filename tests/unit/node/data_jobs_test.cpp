@@ -66,7 +66,8 @@ struct DataWorld {
       DataJob& job = book.jobs.back();
       const DataStep step = job.step();
       ++now;
-      if (job.stopped.empty() && !job.has_replaced) database = volume[home()] = ++written;
+      const bool runs = job.stopped.empty() && !job.has_replaced && !ledger.at(0).instances.empty();
+      if (runs) database = volume[home()] = ++written;
       const bool is_hit = odds != 0 && dice() % odds == 0 && step.kind != kSwitch;
       const bool is_lost = is_hit && step.is_run() && dice() % 2 == 0;
       const StepResult result = !is_hit || (is_lost && dice() % 2 == 0) ? take(job) : StepResult();
@@ -223,6 +224,48 @@ TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
       ledger_after_switch(world.view(), "shop", *std::ranges::find(steps, kSwitch, &DataStep::kind), "");
   EXPECT_THAT(after.at(0).instances, ElementsAre("i-b"));
   EXPECT_FALSE(after.at(0).awaits_restore);
+}
+
+// Returns the job after no node has accepted tasks for `outage` seconds.
+DataJob run_without_nodes(DataWorld& world, DataRequest request, int64_t outage) {
+  const Json nodes = world.docker.nodes;
+  for (Json& node : world.docker.nodes) node["Spec"]["Availability"] = "drain";
+  request.time = world.now;
+  begin_jobs(world.view(), {{"late", request}}, world.book);
+  for (const int64_t end = world.now + outage; world.now < end && world.book.jobs.back().is_active(); ++world.now) {
+    world.book = from_text<DataBook>(to_text(world.book)).value();
+    DataJob& job = world.book.jobs.back();
+    EXPECT_THAT(job.stopped, IsEmpty());
+    finish_step(world.view(), world.book, job, world.take(job));
+  }
+  world.docker.nodes = nodes;
+  return world.finish(0);
+}
+
+TEST(DataJobs, AJobWaitsFiveMinutesForANode) {
+  for (const DataJobKind kind :
+       {DataJobKind::kBackup, DataJobKind::kRestore, DataJobKind::kCheck, DataJobKind::kPrune}) {
+    for (const int64_t outage : {5, 290, 310}) {
+      SCOPED_TRACE(to_string(kind) + " after " + std::to_string(outage));
+      DataWorld world(1);
+      const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+      const DataJob job = run_without_nodes(world, {.kind = kind, .app = "shop", .source = source}, outage);
+      EXPECT_EQ(job.state, outage < 300 ? DataJobState::kSucceeded : DataJobState::kFailed) << job.error;
+    }
+  }
+}
+
+TEST(DataJobs, TheRestoreOfALostVolumeWaitsForTheNewNode) {
+  DataWorld world(1);
+  world.stacks.applications.clear();
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.docker.nodes.erase(0);
+  VolumeHome& home = world.ledger.at(0);
+  std::swap(home.instances, home.gone);
+  home.awaits_restore = true;
+  const DataJob job = run_without_nodes(world, {.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 120);
+  EXPECT_EQ(job.state, DataJobState::kSucceeded) << job.error;
+  EXPECT_THAT(world.ledger.at(0).instances, ElementsAre("i-b"));
 }
 
 TEST(DataJobs, AMovedServiceHasStartedOnlyIfItKeepsRunning) {

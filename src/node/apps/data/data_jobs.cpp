@@ -25,7 +25,7 @@ using Kind = DataStep::Kind;
 
 constexpr int64_t kRequestLifeSeconds = 3600;
 constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;  // so that no request is taken twice
-constexpr int64_t kNodeWaitSeconds = 300;                     // enough for a reboot
+constexpr int64_t kNodeWaitSeconds = 300;                     // enough for a reboot, or for a new instance
 constexpr int64_t kRepeatDelaySeconds = 15;
 constexpr uint64_t kMaxAttempts = 3;
 constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
@@ -207,6 +207,13 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
   return steps;
 }
 
+// Returns whether the job plans its steps again in the next pass. A move does not: its command provides the node.
+bool awaits_node(const DataView& view, DataJob& job, const Error& error) {
+  if (error.code != kLacksNode || is_move(job)) return false;
+  if (std::exchange(job.obstacle, error.message).empty()) job.since = view.now;
+  return view.now - job.since < kNodeWaitSeconds;
+}
+
 // A copy is in use again once the ledger or a task has it.
 void forget_obsolete_copies(const DataView& view, DataBook& book) {
   if (book.obsolete.empty()) return;
@@ -251,6 +258,7 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
   Result<DataSteps> more = DataSteps();
   if (job.step().kind == Kind::kPrepare) more = steps_after_preparing(view, state, job);
   if (job.step().kind == Kind::kHold) more = steps_after_holding(view, job);
+  if (!more.ok() && awaits_node(view, job, more.error())) return;
   if (!more.ok()) return fail_step(view, book, job, more.error().message);
   for (const DataStep& step : *more) {
     if (step.kind == Kind::kRecord) name_backup(view, state, job);
@@ -372,6 +380,12 @@ std::string step_text(const DataJob& job) {
   return fmt::format(
       fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
       fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));
+}
+
+std::string progress_text(const DataJob& job) {
+  if (job.obstacle.empty()) return step_text(job);
+  if (job.attempt > 0) return step_text(job) + " again, because " + job.obstacle;
+  return fmt::format("Waiting up to {} minutes, because {}", kNodeWaitSeconds / 60, job.obstacle);
 }
 
 }  // namespace terrace::node

@@ -29,7 +29,7 @@ struct StepResult {
 // Begins the requested jobs, by their IDs, and those that are due. Forgets what is over.
 void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book);
 
-// `job` is one of the book's.
+// `job` is one of the book's. It stays at its step while no node is ready for the next ones.
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result);
 // `why` is a sentence without its capital and its period. With `is_lost`, it is unknown what the step's run has done.
 void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost = false);
@@ -45,5 +45,7 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
 
 // Returns what the job is doing, such as "Saving shop_data on i-1".
 std::string step_text(const DataJob& job);
+// The same, with the reason for which it waits or repeats its step.
+std::string progress_text(const DataJob& job);
 
 }  // namespace terrace::node

@@ -159,7 +159,7 @@ Task<Status<>> DataKeeper::write(DataBook next) {
     if (known != before.end() && *known == job) continue;
     const std::string end = job.error.empty() ? "done" : job.error;
     parts_.log.write(LogLevel::kInfo, fmt::format("{} {} of {}: {}", to_string(job.request.kind), job.id,
-                                                  job.request.app, job.is_active() ? step_text(job) : end));
+                                                  job.request.app, job.is_active() ? progress_text(job) : end));
     parts_.hurry();
   }
   co_return Status<>();

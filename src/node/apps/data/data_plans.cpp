@@ -21,7 +21,8 @@ using Services = std::vector<const nlohmann::json*>;
 
 Status<> require_ready(const DataView& view, const std::string& instance, const Names& volumes) {
   if (view.is_ready(instance)) return {};
-  return Failure{fmt::format("the node {}, which has {}, is not ready", instance, fmt::join(volumes, ", "))};
+  return fail_with(kLacksNode,
+                   fmt::format("the node {}, which has {}, is not ready", instance, fmt::join(volumes, ", ")));
 }
 
 // Returns a ready node that the services may run on. It prefers a worker, then one with few volumes.
@@ -81,7 +82,8 @@ Result<DataSteps> place_volumes(const DataView& view, const std::string& app, co
       std::erase_if(homes, [&](const std::string& each) { return taken.contains(each); });
       std::optional<std::string> instance = choose_node(view, view.users_of(app, group), taken, {});
       if (!homes.empty()) instance = homes.contains(part.instance) ? part.instance : *homes.begin();
-      if (!instance) return Failure{fmt::format("no ready node meets the constraints for {}", fmt::join(own, ", "))};
+      if (!instance)
+        return fail_with(kLacksNode, fmt::format("no ready node meets the constraints for {}", fmt::join(own, ", ")));
       TRY(require_ready(view, *instance, own));
       placed[*instance].insert(own.begin(), own.end());
       steps.push_back({DataStep::kFetch, *instance, own, part.snapshot});
@@ -106,7 +108,7 @@ std::string renamed_volume(const std::string& volume, const std::string& from, c
 
 Result<std::string> any_node(const DataView& view) {
   const std::optional<std::string> found = choose_node(view, {}, {}, {});
-  if (!found) return Failure{std::string("no worker is ready")};
+  if (!found) return fail_with(kLacksNode, "no worker is ready");
   return *found;
 }
 

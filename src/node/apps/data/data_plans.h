@@ -11,6 +11,9 @@ namespace terrace::node {
 
 using DataSteps = std::vector<DataStep>;
 
+// The code of the errors that end when a node has booted or joined.
+inline constexpr Error::Code kLacksNode = Error::kNotFound;
+
 // Leaves out the volumes that are lost.
 Result<DataSteps> plan_backup(const DataView& view, const std::string& app);
 // Everything after the application is held. Nothing is replaced before the whole backup has been fetched.

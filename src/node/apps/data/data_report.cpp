@@ -46,7 +46,7 @@ DataJobReport job_report(const DataJob& job) {
   if (job.request.source) report.source = job.request.source->id;
   report.has_replaced = job.has_replaced;
   if (!job.is_active()) return report;
-  report.doing = step_text(job) + (job.obstacle.empty() ? "" : " again, because " + job.obstacle);
+  report.doing = progress_text(job);
   report.instances = {job.request.instance, job.from};
   for (size_t i = job.next; i < job.steps.size(); ++i) report.instances.insert(job.steps[i].instance);
   report.instances.erase("");
