@@ -90,6 +90,7 @@ Task<void> Containers::run() {
                                           parts_.settings.instance, parts_.groups == nullptr});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
+  if (applications_) parts_.effects.loop.spawn(watch_for_work());
   parts_.effects.loop.spawn(exporter_.run());
   co_await agent_.run();
 }
@@ -148,6 +149,16 @@ Task<void> Containers::watch_for_termination() {
     if (may_be_empty) empty = co_await is_empty(docker_);
     is_empty_ = empty && !(proxy_ && proxy_->is_running());
     Duration pause = kPollInterval;
+    co_await parts_.effects.loop.sleep(pause);
+  }
+}
+
+Task<void> Containers::watch_for_work() {
+  while (!ended_) {
+    bool has_work = false;
+    if (agent_.view().engine.leads()) has_work = co_await applications_->has_new_work();
+    if (has_work) agent_.hurry();
+    Duration pause = kChangePollInterval;
     co_await parts_.effects.loop.sleep(pause);
   }
 }

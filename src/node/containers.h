@@ -73,6 +73,7 @@ class Containers final : public Reporter {
   std::string status_text() const;
   Task<void> leave_swarm();
   Task<void> watch_for_termination();
+  Task<void> watch_for_work();
   Task<void> keep_room_for_tasks();
   Task<Status<>> prepare_trial(bool is_update);
   Task<void> run_trial();

@@ -110,7 +110,8 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, Cons
 
 Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout) {
   const char* continues = "The job continues in the cluster. To see its progress, run \"terrace apps volumes\".";
-  const WaitOptions options{.timeout = timeout,
+  const WaitOptions options{.interval = std::chrono::milliseconds(500),
+                            .timeout = timeout,
                             .timed_out = {Error::kTimeout, "The job is not done yet", continues},
                             .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
   DataJobReport last;

@@ -19,6 +19,7 @@ Applications::Applications(const Parts& parts)
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
       observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.has_old_agents, parts.log),
                 parts.clock),
+      changes_(parts.store, parts.docker, *parts.activity),
       history_(parts.store, desired_, observed_, parts.clock),
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
@@ -119,6 +120,10 @@ Task<void> Applications::reconcile(bool became_leader) {
     co_return;  // the next pass may know everything
   }
   co_await run_stage("publishing the applications' state", publish());
+}
+
+Task<bool> Applications::has_new_work() {
+  return changes_.poll(std::ranges::any_of(runs_.book().runs, &Run::is_active));
 }
 
 Task<void> Applications::change_applications(bool was_busy) {

@@ -20,6 +20,7 @@
 #include "node/apps/publisher.h"
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/run_keeper.h"
+#include "node/apps/state/change_watch.h"
 #include "node/database/database_keeper.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/proxy/routes.h"
@@ -54,6 +55,8 @@ class Applications {
 
   // Runs one reconcile pass. Deployments continue in the background. `became_leader` discards the cached state.
   Task<void> reconcile(bool became_leader);
+  // Returns whether the next pass has new work. Call it between the passes.
+  Task<bool> has_new_work();
   // Returns the status as of the last pass.
   AppsReport report() const;
 
@@ -78,6 +81,7 @@ class Applications {
   StackSettingsCache stacks_;
   DesiredState desired_;
   ObservedState observed_;
+  ChangeWatch changes_;
   HistoryKeeper history_;
   bool has_repository_;
   RepositorySync repository_;

@@ -264,6 +264,33 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
   EXPECT_TRUE(refresh_after(seconds(1)));
 }
 
+TEST_F(AppsController, ANewRequestCallsForOnePassWhileTheNodeIsActive) {
+  ChangeWatch watch(store_, docker_, activity_);
+  const auto polls = [&] { return std::vector{loop_.run(watch.poll(false)), loop_.run(watch.poll(false))}; };
+  EXPECT_THAT(polls(), ElementsAre(false, false));
+  fake_.bucket[kAppsNotification.key] = "1";
+  EXPECT_THAT(polls(), ElementsAre(true, false));
+  fake_.bucket[kAppsNotification.key] = "2";
+  clock_.advance(minutes(2));
+  EXPECT_THAT(polls(), ElementsAre(false, false));
+  activity_.note();
+  fake_.has_bucket = false;
+  EXPECT_THAT(polls(), ElementsAre(false, false));
+  fake_.has_bucket = true;
+  EXPECT_THAT(polls(), ElementsAre(true, false));
+}
+
+TEST_F(AppsController, TheEndOfARunCallsForOnePass) {
+  ChangeWatch watch(store_, docker_, activity_);
+  for (const std::string end : {"complete", "failed", "rejected", "shutdown", "orphaned"}) {
+    fake_.docker["/tasks"].push_back({{"ID", end}, {"NodeID", "a"}, {"Status", {{"State", "running"}}}});
+    EXPECT_FALSE(loop_.run(watch.poll(true)));
+    fake_.docker["/tasks"].back()["Status"]["State"] = end;
+    EXPECT_TRUE(loop_.run(watch.poll(true))) << end;
+    EXPECT_FALSE(loop_.run(watch.poll(true))) << end;
+  }
+}
+
 TEST_F(AppsController, DesiredStateSkipsInvalidRequests) {
   request("shop", "v1");
   request("No_Name", "v1");

@@ -1,0 +1,41 @@
+#include "node/apps/state/change_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
+#include "node/runtime/background_task.h"
+#include "node/swarm/departures.h"
+#include "records/catalog.h"
+
+namespace terrace::node {
+
+Task<bool> ChangeWatch::poll(bool has_runs) {
+  Result<bool> has_ended = false;
+  Result<bool> has_request = false;
+  if (has_runs) has_ended = co_await catch_exceptions(has_ended_run());
+  if (activity_.is_recent()) has_request = co_await catch_exceptions(has_new_request());
+  co_return (has_ended.ok() && *has_ended) || (has_request.ok() && *has_request);
+}
+
+Task<Result<bool>> ChangeWatch::has_new_request() {
+  const Result<Stored<Notification>> stored = co_await kAppsNotification.read(store_, IfDamaged::kNoValue);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  co_return std::exchange(notification_, stored->object.body) != stored->object.body;
+}
+
+Task<Result<bool>> ChangeWatch::has_ended_run() {
+  const std::string path = docker_path("/tasks", {{"label", {kRunLabel}}});
+  const DockerEngine::Response tasks = co_await docker_.get(path);
+  if (!tasks.ok()) co_return Failure{tasks.error().message};
+  std::set<std::string> ended;
+  for (const nlohmann::json& task : *tasks) {
+    if (!may_still_run(task)) ended.insert(text_at(task, "ID"));
+  }
+  const bool is_new = !std::ranges::includes(ended_, ended);
+  ended_ = std::move(ended);
+  co_return is_new;
+}
+
+}  // namespace terrace::node
