@@ -25,6 +25,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
 ACCOUNT = "123456789012"
 GITHUB = "https://token.actions.githubusercontent.com"
+DENIED = 403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>"  # as S3 says it
 AMIS = ROOT / "tests" / "fixtures" / "amis.json"
 SHARED = "TERRACE_TEST_EMULATOR"  # names the file with the port of the emulator that all tests fork
 

@@ -13,7 +13,6 @@ import cluster
 import world
 from reports import Reports, ago
 
-DENIED = (403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>")
 # Both leave the site's certificate ten days.
 SHORTEN = """openssl x509 -in site.pem -signkey site-key.pem -x509toreq -copy_extensions copy -out ../site.csr &&
   openssl x509 -req -in ../site.csr -copy_extensions copy -out site.pem -days 10 -CA rootCA.pem -CAkey rootCA-key.pem \
@@ -159,7 +158,7 @@ class Following(Reports, cluster.AppliedCase):
         self.advice.fixes("state_missing", "terrace import all")
 
     def test_what_cannot_be_read(self) -> None:
-        self.proxy.before = lambda _, request: DENIED if request.path.endswith("/etcd/status.json") else None
+        self.proxy.before = lambda _, request: world.DENIED if request.path.endswith("/etcd/status.json") else None
         self.assertIn("s3:GetObject", self.advice.run("unreadable", "terrace permissions -read-only"))
         self.proxy.before = None
         self.put("status", [])

@@ -7,6 +7,9 @@ import time
 import unittest
 from typing import Any
 
+import boto3
+import botocore.exceptions
+
 import cluster
 import world
 
@@ -84,6 +87,54 @@ class Bucket(Case):
         for value in 'schedule = "daily"', 'schedule = "61 * * * *"', "keep = 0", "keep = 1.5", 'region = "Ohio"':
             self.cluster.set("backups", f"{{ {value} }}")
             self.assertIn(f"backups.{value.split()[0]}", self.terrace("validate", expect=1))
+
+
+class Roles(Case):
+    def permitted(self, role: str, requests: dict[str, tuple[str, str, dict[str, Any]]]) -> set[str]:
+        """Returns the names of the requests that IAM lets the role make."""
+        arn = f"arn:aws:iam::{world.ACCOUNT}:role/harbor-{role}"
+        key = self.client("sts").assume_role(RoleArn=arn, RoleSessionName="test")["Credentials"]
+        session = boto3.Session(key["AccessKeyId"], key["SecretAccessKey"], key["SessionToken"], world.REGION)
+        clients = {each: session.client(each, endpoint_url=self.moto.endpoint) for each in ("s3", "ssm")}
+        names = set(requests)
+        for name, (service, operation, params) in requests.items():
+            try:
+                getattr(clients[service], operation)(**params)
+            except botocore.exceptions.ClientError as error:
+                self.assertIn("AccessDenied", error.response["Error"]["Code"], f"{role}: {name}")
+                names.remove(name)
+        return names
+
+    def test_applications_reach_no_backup_and_nodes_destroy_none(self) -> None:
+        listed = '{ shop = { bucket = true, github = "repo:acme@1/shop@2:ref:refs/heads/main" }, blog = {} }'
+        self.begin("backups", "applications", backups="{}", applications=listed)
+        self.terrace("up", "-auto-approve", "worker", "applications")
+        s3, bucket = self.client("s3"), {"Bucket": BUCKET}
+        self.client("ssm").put_parameter(Name="/harbor/backups/key", Value="key", Type="SecureString")
+        requests: dict[str, tuple[str, str, dict[str, Any]]] = {
+            "read the key": ("ssm", "get_parameter", {"Name": "/harbor/backups/key"}),
+            "delete the key": ("ssm", "delete_parameter", {"Name": "/harbor/backups/key"}),
+            "list": ("s3", "list_objects_v2", bucket),
+            "suspend": ("s3", "put_bucket_versioning", bucket | {"VersioningConfiguration": {"Status": "Suspended"}}),
+            "change the lifecycle": ("s3", "delete_bucket_lifecycle", bucket),
+            "delete the bucket": ("s3", "delete_bucket", bucket),
+        }
+        versions = {}
+        for folder in "restic", "backups", "applications", "passwords":
+            place = bucket | {"Key": f"{folder}/blog/object"}
+            versions[folder] = place | {"VersionId": s3.put_object(**place, Body=b"saved")["VersionId"]}
+            requests[f"read {folder}"] = "s3", "get_object", place
+            requests[f"hide {folder}"] = "s3", "delete_object", place
+            requests[f"write {folder}"] = "s3", "put_object", place
+            requests[f"destroy {folder}"] = "s3", "delete_object", versions[folder]
+
+        def of(*folders: str) -> set[str]:
+            return {"list", *(f"{verb} {folder}" for verb in ("read", "hide", "write") for folder in folders)}
+
+        expected = {"app-shop": set(), "deploy-shop": set(), "worker": of("restic"), "admiral": of("restic")}
+        expected["etcd"] = of("backups", "applications", "passwords") | {"read the key"}
+        self.assertEqual({role: self.permitted(role, requests) for role in expected}, expected)
+        self.assertEqual({s3.get_object(**each)["Body"].read() for each in versions.values()}, {b"saved"})
 
 
 class Server(Case):

@@ -12,7 +12,6 @@ import world
 from polling import until
 from reports import BUCKET, Reports
 
-DENIED = (403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>")
 
 
 def words(text: str) -> str:
@@ -166,7 +165,7 @@ class Health(Reports, unittest.TestCase):
 
     def test_what_cannot_be_read_is_unknown(self) -> None:
         self.report()
-        self.proxy.before = lambda _, request: DENIED if request.path.endswith("/etcd/status.json") else None
+        self.proxy.before = lambda _, request: world.DENIED if request.path.endswith("/etcd/status.json") else None
         self.assertRegex(self.terrace("status"), r"(?m)^Health unknown\.")
         self.terrace("status", "-check", expect=1)
         self.terrace("etcd", "status", "-check", expect=1)

@@ -9,7 +9,6 @@ import unittest
 import cluster
 import world
 
-DENIED = 403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>"
 NOT_UTF8 = "caf\udce9"
 ARGUMENTS = {
     "ROLE": "worker",
@@ -65,7 +64,7 @@ class JsonOutput(cluster.AppliedCase):
         self.assertEqual(self.check("roll", "-all", "worker", answer=b"yes\n"), 0)
 
     def test_denied_requests(self) -> None:
-        self.proxy.before = lambda _, request: None if request.operation == "GetCallerIdentity" else DENIED
+        self.proxy.before = lambda _, request: None if request.operation == "GetCallerIdentity" else world.DENIED
         codes = {name: self.check(name, *arguments) for name, (arguments, _) in commands().items()}
         self.assertEqual(codes["nodes"], 1)
 

@@ -11,7 +11,6 @@ import world
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 CONFIG = f"{world.ACCOUNT}-harbor-config"
-DENIED = 403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>"
 SAMPLES = world.ROOT / "tests/fixtures/records"
 # Their readers delete them or check them by other means.
 PASSING = re.compile(r".*/(requests|answers|jobs)/.*|.*(?<!\.json)$")
@@ -83,7 +82,7 @@ class Records(cluster.AppliedCase):
             for pattern in group:
                 self.put(self.key_of(pattern), sample(pattern))
             paths = tuple(f"/{key}" for key in keys)
-            self.proxy.before = lambda _, request, paths=paths: DENIED if request.path.endswith(paths) else None
+            self.proxy.before = lambda _, request, paths=paths: world.DENIED if request.path.endswith(paths) else None
             found = self.problems()
             self.assertEqual([key for key in keys if f"{key} may not be read" not in found], [])
             self.proxy.before = None
