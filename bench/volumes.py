@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""volumes.py [GIB]: backs up, moves and restores a volume of random files, next to an SQLite database that is being
-written, in a lab of one member and one worker. Compares the backup with restic alone. It needs root. TERRACE names the
-program."""
+"""Backs up, moves and restores a volume of random files, next to an SQLite database that is being written, in a lab of
+one member and one worker. Compares the backup with restic alone. It needs root. TERRACE names the program."""
 
+import argparse
 import contextlib
 import importlib
 import itertools
@@ -18,7 +18,7 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
-swarm, world, writers_app = map(importlib.import_module, ("swarm", "world", "writers_app"))
+node_memory, swarm, world, writers_app = map(importlib.import_module, ("node_memory", "swarm", "world", "writers_app"))
 
 FILE_MIB = 16
 
@@ -43,7 +43,7 @@ def measured(name: str, writers: Any) -> Iterator[None]:
     print(f"{name}: {took:.1f} s; no write for {away:.1f} s; restic used {max(peaks) >> 10} MiB", flush=True)
 
 
-def measure(lab: Any, folder: pathlib.Path, gib: float) -> None:
+def measure(lab: Any, folder: pathlib.Path, gib: float, compares: bool) -> None:
     writers = writers_app.Writers(lab)
     compose = {"services": {"sqlite": writers.compose()["services"]["sqlite"]}, "volumes": {"sqlite": {}}}
     (folder / "compose.yaml").write_text(json.dumps(compose))
@@ -53,8 +53,9 @@ def measure(lab: Any, folder: pathlib.Path, gib: float) -> None:
     lab.run("exec", "-node=worker-1", "sh", "-c", fill, volume)
     alone = f"""export RESTIC_PASSWORD=a RESTIC_REPOSITORY=s3:$AWS_ENDPOINT_URL/{world.ACCOUNT}-lab-backups/restic/alone
         export AWS_DEFAULT_REGION={world.REGION}; restic init && restic --no-cache backup "$0" """
-    with measured("restic alone", writers):
-        lab.run("exec", "-node=worker-1", "sh", "-c", alone, volume)
+    if compares:
+        with measured("restic alone", writers):
+            lab.run("exec", "-node=worker-1", "sh", "-c", alone, volume)
     for name in "the first backup", "the second backup":
         with measured(name, writers):
             lab.run("exec", "terrace", "apps", "backup", "shop")
@@ -65,14 +66,22 @@ def measure(lab: Any, folder: pathlib.Path, gib: float) -> None:
 
 
 def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("gib", metavar="GIB", type=float, nargs="?", default=1)
+    parser.add_argument("--small", action="store_true", help="give the nodes the memory of a t3.micro; compare nothing")
+    options = parser.parse_args()
+    limit = [f"-memory={node_memory.NODE_MIB}"] * options.small
     with tempfile.TemporaryDirectory(prefix="lab-") as name:
         image = writers_app.save_image(pathlib.Path(name, "writers.tar"))
         began = time.time()
-        with contextlib.closing(swarm.Swarm("-size=1", "-workers=1", "-backups", f"-preload={image}")) as lab:
+        with contextlib.closing(swarm.Swarm("-size=1", "-workers=1", "-backups", f"-preload={image}", *limit)) as lab:
             lab.run("exec", "terrace", "status", "-check")
             print(f"a healthy cluster: {time.time() - began:.1f} s", flush=True)
             lab.timeout = 3600
-            measure(lab, pathlib.Path(name), float(sys.argv[1]) if sys.argv[1:] else 1)
+            with node_memory.watch_peaks(lab.directory) if limit else contextlib.nullcontext() as peaks:
+                measure(lab, pathlib.Path(name), options.gib, compares=not limit)
+            if peaks:
+                print(f"the nodes' peaks without the page cache, in MiB: {peaks}")
 
 
 if __name__ == "__main__":

@@ -1,17 +1,11 @@
 """Nodes with Fedora CoreOS's layout, and with the memory of a t3.micro. ./terrace-dev lab-test runs these cases."""
 
-import os
-import pathlib
-import threading
-
 import lab_booted
 import notes_app
 from backup_labs import BackupCase
 from boot_labs import MEMBER, WORKER, BootCase
+from node_memory import NODE_MIB, Memory, watch_peaks
 from polling import until
-
-# A t3.micro's kernel leaves about 930 MiB. Plain nodes lack the system's own services, which get 130 of them.
-NODE_MIB = 800
 
 
 class FedoraShape(BootCase):
@@ -56,65 +50,11 @@ class FedoraShape(BootCase):
             )
 
 
-class Memory:
-    """The control group of a plain node with -memory."""
-
-    def __init__(self, instance: str) -> None:
-        self.is_v2 = os.path.exists("/sys/fs/cgroup/cgroup.controllers")
-        self.group = pathlib.Path("/sys/fs/cgroup", "" if self.is_v2 else "memory", "terrace-lab", instance)
-        self.exhausted = 0
-        if not self.is_v2:
-            # v1 counts a kill only in the victim's own group, which goes with its container.
-            self.events = os.eventfd(0, os.EFD_NONBLOCK)
-            with open(self.group / "memory.oom_control") as control:
-                (self.group / "cgroup.event_control").write_text(f"{self.events} {control.fileno()}")
-
-    def value(self, file: str, key: str) -> int:
-        return int(dict(line.split() for line in (self.group / file).read_text().splitlines())[key])
-
-    def kills(self) -> int:
-        if self.is_v2:
-            return self.value("memory.events", "oom_kill")
-        try:
-            self.exhausted += os.eventfd_read(self.events)
-        except BlockingIOError:
-            pass  # nothing new
-        return self.exhausted + self.value("system/memory.oom_control", "oom_kill")
-
-    def unreclaimable_mib(self) -> int:
-        keys = ("anon", "shmem") if self.is_v2 else ("total_rss", "total_shmem")
-        return sum(self.value("memory.stat", key) for key in keys) >> 20
-
-    def programs(self) -> set[str]:
-        names = set()
-        for members in self.group.rglob("cgroup.procs"):
-            try:
-                names |= {pathlib.Path("/proc", pid, "comm").read_text().strip() for pid in members.read_text().split()}
-            except OSError:
-                pass  # it has gone meanwhile
-        return names
-
-
 class SmallNodes(BackupCase):
-    def watch(self, nodes: dict[str, Memory]) -> dict[str, int]:
-        """Returns each node's peak without the page cache, which a thread keeps up to date until the case ends."""
-        peaks, done = dict.fromkeys(nodes, 0), threading.Event()
-
-        def sample() -> None:
-            while not done.wait(0.1):
-                for name, memory in nodes.items():
-                    peaks[name] = max(peaks[name], memory.unreclaimable_mib())
-
-        thread = threading.Thread(target=sample)
-        thread.start()
-        self.addCleanup(thread.join)
-        self.addCleanup(done.set)
-        return peaks
-
     def test_a_deploy_and_a_backup_fit_into_a_t3_micro(self) -> None:
         self.begin("-size=1", "-workers=1", "-https", "-applications", "-backups", f"-memory={NODE_MIB}")
         nodes = {name: Memory(node["id"]) for name, node in self.swarm.all_nodes().items()}
-        peaks = self.watch(nodes)
+        peaks = self.enterContext(watch_peaks(self.swarm.directory))
         for name, value in notes_app.VALUES.items():
             self.set_value(name, value)
         self.terrace("up", "-auto-approve", *notes_app.STACKS)

@@ -136,7 +136,7 @@ class Reports(cluster.AppliedCase):
             self.s3.delete_object(Bucket=BUCKET, Key=f"etcd/{name}.json")
         for name in f"nodes/{only}", "cluster", "status", "machines":
             with self.subTest(denied=name):
-                self.proxy.before = lambda _, request, name=name: world.DENIED if f"/{name}.json" in request.path else None
+                self.proxy.before = lambda _, sent, name=name: world.DENIED if f"/{name}.json" in sent.path else None
                 assert_it_stays()
 
     def test_the_only_member_goes_after_its_successor_has_joined(self) -> None:
