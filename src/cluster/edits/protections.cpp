@@ -147,6 +147,32 @@ Status<> add_shared_objects(Directory& directory, const Plans& plans, std::vecto
   return {};
 }
 
+bool changes_server(const Plans& plans, const std::string& identifier) {
+  return std::ranges::any_of(plans, [&](const auto& named) {
+    return std::ranges::any_of(named.second->changes, [&](const plan::ResourceChange& change) {
+      return change.action != plan::Action::kNoOp && text_of(change.before, "identifier") == identifier;
+    });
+  });
+}
+
+// A restore leaves the earlier server in the group, and in no state.
+Status<> add_used_subnet_groups(Directory& directory, const Plans& plans, std::vector<Protection>& found) {
+  const std::vector<Removed> groups = removed_objects(plans, "aws_db_subnet_group");
+  if (groups.empty()) return {};
+  TRY(directory.connect());
+  const Json servers = TRY(directory.query(
+      "Listing the databases", directory.aws().client().call_all("rds", "DescribeDBInstances", Json::object())));
+  for (const Removed& group : groups) {
+    for (const Json& server : list_at(servers, "DBInstances")) {
+      const std::string name = text_at(server, "DBInstanceIdentifier");
+      if (text_at(object_at(server, "DBSubnetGroup"), "DBSubnetGroupName") == text_of(group.object, "name") &&
+          !changes_server(plans, name))
+        found.push_back(group.protection(Protection::Kind::kInUse, "name", "is the subnet group of " + name));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::vector<Protection>> find_protections(Directory& directory, const Plans& plans,
@@ -155,6 +181,7 @@ Result<std::vector<Protection>> find_protections(Directory& directory, const Pla
   add_flagged_objects(plans, found);
   TRY(add_filled_buckets(directory, plans, known, found));
   TRY(add_shared_objects(directory, plans, found));
+  TRY(add_used_subnet_groups(directory, plans, found));
   return found;
 }
 
@@ -166,6 +193,13 @@ std::string protection_lines(const std::vector<Protection>& protections) {
 
 Status<> refuse_protected(const std::vector<Protection>& protections) {
   if (protections.empty()) return {};
+  std::vector<Protection> used = protections;
+  std::erase_if(used, [](const Protection& each) { return each.kind != Protection::Kind::kInUse; });
+  if (!used.empty())
+    return refuse("This plan deletes a subnet group that another database uses",
+                  fmt::format("{}\nNothing was changed. \"terrace database restore\" keeps the earlier server. Delete "
+                              "it in RDS, wait until it is gone, and run the command again.",
+                              protection_lines(used)));
   const auto shared = std::ranges::find(protections, Protection::Kind::kShared, &Protection::kind);
   if (shared != protections.end())
     return refuse(

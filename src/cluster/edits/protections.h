@@ -13,7 +13,7 @@ namespace terrace::cluster {
 
 struct Protection {
   // `down -force` overrides the first three. `down` leaves a shared object in AWS.
-  enum class Kind : uint8_t { kDatabase, kBucket, kRecords, kFlag, kShared };
+  enum class Kind : uint8_t { kDatabase, kBucket, kRecords, kFlag, kShared, kInUse };
   Kind kind = Kind::kDatabase;
   std::string stack;
   std::string address;

@@ -164,6 +164,16 @@ class Server(Case):
         self.terrace("database", "adopt", "-auto-approve")
         self.assert_restored()
 
+    def test_down_begins_only_after_the_earlier_server_is_deleted(self) -> None:
+        self.terrace("database", "restore", "-auto-approve")
+        (earlier,) = set(self.servers()) - {"harbor-postgres"}
+        self.assertIn(earlier, self.terrace("down", "-auto-approve", "-force", "all", expect=1))
+        self.assert_restored()
+        self.rds.modify_db_instance(DBInstanceIdentifier=earlier, DeletionProtection=False, ApplyImmediately=True)
+        self.rds.delete_db_instance(DBInstanceIdentifier=earlier, SkipFinalSnapshot=True)
+        self.terrace("down", "-auto-approve", "-force", "all")
+        self.assertEqual(self.servers(), {})
+
     def test_a_restore_continues_after_each_change(self) -> None:
         for moment in "yesterday", "2026-12-24T03:00:00", "1999-01-01T00:00:00Z", "2999-01-01T00:00:00Z":
             self.terrace("database", "restore", "-auto-approve", f"-time={moment}", expect=1)

@@ -106,9 +106,10 @@ class Down {
     if (!found) return shown.check(Failure{found.error()});
     std::vector<cluster::Protection> shared, refused;
     for (cluster::Protection& each : *found) {
-      const bool is_shared = each.kind == cluster::Protection::Kind::kShared;
+      using enum cluster::Protection::Kind;
+      const bool is_shared = each.kind == kShared;
       // A saved plan allows no other plan, and so no object less.
-      if (each.kind == cluster::Protection::Kind::kFlag || (is_shared && flags_.saved != nullptr))
+      if (each.kind == kFlag || each.kind == kInUse || (is_shared && flags_.saved != nullptr))
         refused.push_back(std::move(each));
       else if (is_shared)
         shared.push_back(std::move(each));
