@@ -296,7 +296,7 @@ class Upkeep(BackupCase):
         self.assertEqual(self.backups(), kept)
 
 
-class LostRegion(BackupCase):
+class DatabaseCase(BackupCase):
     def begin_with_database(self) -> None:
         self.begin_with_writers("-workers=1", "-applications")
         self.set_value("rds_engines", notes_app.VALUES["rds_engines"])
@@ -310,13 +310,32 @@ class LostRegion(BackupCase):
     def sql(self, text: str) -> str:
         return self.in_client(f'{writers_app.POSTGRES}/bin/psql -qAt "$(cat /run/secrets/database_url)" -c "{text}"')
 
+    def deploy_with_secrets(self, *names: str) -> None:
+        compose = self.writers.compose() | {"secrets": {each: {"external": True} for each in names}}
+        compose["services"]["client"]["secrets"] = list(names)
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+
+
+class RestoredServer(DatabaseCase):
+    def test_the_application_gets_a_password_of_the_new_server(self) -> None:
+        self.begin_with_database()
+        self.deploy_with_secrets("database_url")
+        self.sql("CREATE TABLE orders AS SELECT 1 AS n")
+        self.sql("SET ROLE NONE; ALTER ROLE SESSION_USER PASSWORD 'of an earlier time'")
+        with self.assertRaisesRegex(AssertionError, "password authentication failed"):
+            self.sql("SELECT 1")
+        self.terrace("database", "restore", "-auto-approve")
+        self.assertEqual(self.sql("SELECT n FROM orders"), "1\n")
+        self.back_up()
+        self.terrace("plan", "-detailed-exitcode", *notes_app.STACKS)
+
+
+class LostRegion(DatabaseCase):
     def test_a_second_lab_serves_the_application_with_its_data(self) -> None:
         self.begin_with_database()
         self.swarm.run("exec", "env", PASSPHRASE, "terrace", "certs", "create")
         self.swarm.run("exec", "sh", "-c", "printf swordfish | terrace apps secret set shop word")
-        compose = self.writers.compose() | {"secrets": {each: {"external": True} for each in ("word", "database_url")}}
-        compose["services"]["client"]["secrets"] = ["word", "database_url"]
-        self.terrace("apps", "deploy", self.write_app("shop", compose))
+        self.deploy_with_secrets("word", "database_url")
         self.sql("CREATE TABLE orders AS SELECT 1 AS n")
         backup, saved = self.back_up()
         self.sql("UPDATE orders SET n = 2; CREATE TABLE later ()")
