@@ -18,6 +18,8 @@ exec gunicorn --bind=0.0.0.0:8000 --threads=8 --graceful-timeout=60 notes.wsgi""
 STORE = """while :; do echo $$HOSTNAME >>/data/writers; busybox sleep 1; done &
 redis-server --dir /data --appendonly yes --appendfsync always --protected-mode no &
 trap 'kill $$!; busybox sleep 6; exit' TERM; wait $$!"""
+# Docker's own interval: each check starts a process, and frequent ones take a large part of a lab's processor time.
+CHECK_TIMES = {"interval": "30s", "start_period": "60s"}
 BROKEN_WEB = {
     "crashes": {"command": ["python3", "-c", "import payments"]},
     "is unhealthy": {"healthcheck": {"test": ["CMD", "busybox", "false"], "interval": "2s"}},
@@ -34,7 +36,7 @@ def push(lab: swarm.Swarm) -> None:
 
 def public(host: str, port: int, check: list[str]) -> Compose:
     return {
-        "healthcheck": {"test": ["CMD", *check], "interval": "3s", "start_period": "60s"},
+        "healthcheck": {"test": ["CMD", *check]} | CHECK_TIMES,
         "deploy": {"replicas": 2, "labels": {"terrace.https": f"{host}.lab.localhost:{port}"}},
     }
 
@@ -70,6 +72,7 @@ def notes(version: str, broken: str = "") -> Compose:
 def shop(version: str, broken: str = "") -> Compose:
     """Its only way to break is an image of the cluster's registry, for which it has no login."""
     compose = public_shop.compose(int(version))
+    compose["services"]["web"]["healthcheck"] |= CHECK_TIMES
     if broken:
         compose["services"]["web"]["image"] = f"{REGISTRY}/lab/notes:private"
     return compose
