@@ -1,5 +1,4 @@
-"""Plays RDS's PostgreSQL in the lab, with a real server that exists as long as the lab's first such instance. An
-instance that takes over its name, as after a restore, takes over the server."""
+"""Plays RDS's PostgreSQL in the lab, with a real server that exists as long as the lab's first such instance."""
 
 import json
 from typing import Any
@@ -10,15 +9,10 @@ from moto.rds.models import DBInstance, rds_backends
 from .postgres_server import PostgresServer, postgres_programs
 
 
-def password_of(instance: Any) -> str:
-    return str(json.loads(instance.master_user_secret.secret.secret_string)["password"])
-
-
 class Databases:
     def __init__(self, address: str) -> None:
         self.address = address
         self.instance: Any = None
-        self.name = ""
         self.server: PostgresServer | None = None
         named = vars(DBInstance)["address"].fget
         played = property(lambda each: address if each.engine == "postgres" else named(each))
@@ -31,16 +25,12 @@ class Databases:
             for each in backend.databases.values()
             if each.engine == "postgres" and hasattr(each, "master_user_secret")
         ]
-        for each in instances:
-            if self.server and each.db_instance_identifier == self.name and each is not self.instance:
-                self.instance = each
-                self.server.set_password(password_of(each))
         if self.server and self.instance not in instances:
             self.server.close()
             self.server = None
         if instances and not self.server:
             self.instance = instances[0]
-            self.name, password = self.instance.db_instance_identifier, password_of(self.instance)
+            password = json.loads(self.instance.master_user_secret.secret.secret_string)["password"]
             port, user = self.instance.port, self.instance.master_username
             parent = "/run"  # the lab's own
             self.server = PostgresServer(self.address, port, user, password, postgres_programs(), parent)

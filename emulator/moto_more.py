@@ -279,11 +279,13 @@ def keep_subnet_groups():
 
 
 def separate_restored_databases():
-    """Gives a restored instance a resource ID of its own, and does not take it for a replica."""
+    """Gives a restored instance a resource ID of its own, and does not take it for a replica. As in RDS, Secrets
+    Manager does not have its password (ManageMasterUserPassword of a restore is only for Oracle)."""
 
     @around(rds.RDSBackend, "restore_db_instance_to_point_in_time")
     def restored(restore, *arguments, **named):
         instance = restore(*arguments, **named)
         instance.dbi_resource_id = "db-" + mock_random.get_random_hex(26).upper()
         instance.source_db_instance_identifier = None
+        instance.update(manage_master_user_password=False)
         return instance

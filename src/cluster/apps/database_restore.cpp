@@ -68,6 +68,7 @@ class ServerRestore {
       return refuse(name_ + " does not fit the stack rds",
                     fmt::format("It must be an encrypted server of {}.", engine_));
     TRY(await_server(name_));
+    if (has_managed_password_ && !named.contains("MasterUserSecret")) TRY(manage_password());
     const nlohmann::json old = TRY(describe("dbi-resource-id", known_id_));
     TRY(edit_state(directory_, "rds", Duration{0}, [&](state::State& state) {
       return edit_objects(state, "aws_db_instance", [&](nlohmann::ordered_json& attributes) {
@@ -85,7 +86,9 @@ class ServerRestore {
   Status<> begin(const std::string& command) {
     TRY(lock_.acquire(command));
     for (const auto& [address, attributes] : objects_of_type(directory_.state("rds"), "aws_db_instance")) {
-      if (text_at(attributes, "engine") == engine_) known_id_ = text_at(attributes, "id");
+      if (text_at(attributes, "engine") != engine_) continue;
+      known_id_ = text_at(attributes, "id");
+      has_managed_password_ = flag_at(attributes, "manage_master_user_password");
     }
     return known_id_.empty() ? Failure{directory_.never_created("rds")} : Status<>();
   }
@@ -171,6 +174,15 @@ class ServerRestore {
     return await_server(to);
   }
 
+  // A restored server has no secret. An apply would create one, but leave it out of the stack's outputs.
+  Status<> manage_password() {
+    TRY(directory_.reporter.check_interrupt());
+    const nlohmann::json params{{"DBInstanceIdentifier", name_}, {"ManageMasterUserPassword", true}};
+    TRY(cluster_.call("Renewing the password of " + name_, "rds", "ModifyDBInstance", params));
+    directory_.reporter.say(fmt::format("The administrator of {} gets a new password in Secrets Manager.", name_));
+    return await_server(name_);
+  }
+
   Status<> await_server(const std::string& name) {
     const char* again = "RDS goes on. Run the same command again to continue.";
     const WaitOptions options{.max_interval = kMaxServerPollInterval,
@@ -179,7 +191,10 @@ class ServerRestore {
                               .interrupted = Error(Error::kInterrupted, "Interrupted", again)};
     return wait_until(cluster_.loop, directory_.reporter, options, [&]() -> Result<Poll> {
       TRY(lock_.renew());
-      const std::string status = text_at(TRY(describe("db-instance-id", name)), "DBInstanceStatus");
+      const nlohmann::json server = TRY(describe("db-instance-id", name));
+      std::string status = text_at(server, "DBInstanceStatus");
+      if (status == "available" && text_at(object_at(server, "MasterUserSecret"), "SecretStatus") == "creating")
+        status = "getting its password";
       if (status == "available" || status == "storage-optimization" || status == "storage-full") return Poll::kDone;
       if (status == "failed" || status == "restore-error" || status.starts_with("incompatible-"))
         return fail_with(Error::kOther, fmt::format("The server {} is {}", name, status),
@@ -197,6 +212,7 @@ class ServerRestore {
   std::string new_name_;
   ClusterLock lock_;
   std::string known_id_;  // of the server in the state
+  bool has_managed_password_ = false;
 };
 
 }  // namespace

@@ -152,6 +152,8 @@ class Server(Case):
         servers = self.servers()
         self.assertNotEqual(servers.pop("harbor-postgres"), self.first)
         self.assertEqual(list(servers.values()), [self.first])
+        (named,) = self.rds.describe_db_instances(DBInstanceIdentifier="harbor-postgres")["DBInstances"]
+        self.assertIn(named["MasterUserSecret"]["SecretArn"], self.terrace("-chdir=stacks/rds", "output", "-json"))
         self.terrace("plan", "-detailed-exitcode", "rds")
 
     def test_one_that_was_restored_by_hand_is_never_renamed_back(self) -> None:
@@ -188,7 +190,7 @@ class Server(Case):
             return None
 
         self.proxy.before = after_one_change
-        for _ in "create", "rename the old", "rename the new":
+        for _ in "create", "rename the old", "rename the new", "renew the password":
             changes.clear()
             self.terrace("database", "restore", "-auto-approve", expect=1)
             self.assertEqual(len(changes), 1)
