@@ -50,6 +50,8 @@ class Drill:
         def is_well() -> bool:
             since = time.time()
             verdict = self.scene.verdict()
+            if verdict.status == "healthy":
+                verdict = self.scene.verdict("all")
             amiss[:] = [f"status is {verdict.status}: {verdict.codes}"] * (verdict.status != "healthy")
             amiss.extend(f"{service} is not on two workers" for service in self.scene.crowded())
             time.sleep(2)  # lets the clients ask, and leaves the processors to the lab

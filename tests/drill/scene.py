@@ -112,9 +112,10 @@ class Scene:
     def requests(self) -> list[Request]:
         return [Request(**json.loads(line)) for line in self.record.read_text().split("\n")[:-1]]
 
-    def verdict(self) -> Verdict:
+    def verdict(self, stack: str = "s3") -> Verdict:
+        """Any stack gives the cluster's health. A plan of all of them keeps the emulator busy for seconds."""
         began = time.time()
-        said = self.terrace("status", "-check", "-json")[1]
+        said = self.terrace("status", "-check", "-json", stack)[1]
         health = json.loads(said[said.index("{") :])["health"]
         self.history.verdicts.append(
             Verdict(began, time.time(), health["status"], tuple(each["code"] for each in health["problems"]))
