@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 import tempfile
 
@@ -133,6 +134,19 @@ class PublicRolls(HttpsCase):
 class PublicFaults(HttpsCase):
     def codes(self) -> list[str]:
         return [each["code"] for each in json.loads(self.terrace("status", "-json", expect=None))["health"]["problems"]]
+
+    def test_a_proxy_that_docker_has_half_connected_is_replaced(self) -> None:
+        self.begin_with_shop(1)
+        until("the proxy runs", lambda: self.swarm.docker("worker-1", "ps", "--quiet", "--filter=name=terrace-proxy"))
+        hosts = self.swarm.docker("worker-1", "inspect", "--format={{.HostsPath}}", "terrace-proxy").strip()
+        as_docker = ["nsenter", "--mount", f"--target={self.swarm.process('worker-1')}", "sh", "-ec"]
+        # As on a full disk, Docker can change the container's files, but can't create one.
+        freeze = """for file in "$0"/hosts "$0"/resolv.conf; do mount --bind "$file" "$file"; done
+            mount --rbind "$0" "$0"; mount -o remount,bind,ro "$0" """
+        subprocess.run([*as_docker, freeze, os.path.dirname(hosts)], check=True)
+        self.terrace("apps", "deploy", "-detach", self.write_app("shop", public_shop.compose(1, 1)))
+        until("the proxy fails to join", lambda: "joining shop_https" in self.swarm.logs(), 60, self.swarm.logs)
+        self.until_version(1)
 
     def test_hosts_faults_and_the_end(self) -> None:
         self.begin_with_shop(1)

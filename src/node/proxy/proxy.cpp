@@ -67,6 +67,12 @@ Task<Result<bool>> Proxy::pass() {
   if (!knows_routes_ || (!is_on() && !may_exist_)) co_return false;
   const Status<> observed = co_await observe();
   if (!observed.ok()) co_return Failure{observed.error()};
+  if (is_half_connected_ && view_.is_running && view_.routes && !view_.is_leaving) {
+    // It serves the other applications until Docker can start a container again.
+    CO_TRY(co_await check_routes(*view_.routes));
+    CO_TRY(co_await stop());
+    co_return true;
+  }
   const ProxyStep step = next_proxy_step(ProxyPolicy{}, view_);
   // A container that was just started responds within a moment.
   if (step.kind == ProxyStep::Kind::kNothing) co_return view_.is_running&& view_.unchanged < kProxyPollInterval;
@@ -211,7 +217,12 @@ Task<Status<>> Proxy::perform(ProxyStep step) {
   const Status<> changed = co_await docker(std::move(change));
   if (step.kind != Kind::kConnect) co_return changed;
   warnings_.check("joining " + step.network, changed);
-  if (!changed.ok()) failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error().message};
+  if (changed.ok()) co_return changed;
+  failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error().message};
+  const std::string path = fmt::format("/containers/{}/json", kProxyContainer);
+  const DockerEngine::Response container = co_await parts_.docker.get(path);
+  if (container.ok() && object_at(object_at(*container, "NetworkSettings"), "Networks").contains(step.network))
+    is_half_connected_ = true;
   co_return Status<>();
 }
 
@@ -230,6 +241,7 @@ Task<Status<>> Proxy::start(ProxyConfig config) {
   }
   parts_.log.write(LogLevel::kInfo, "starting the proxy");
   failed_networks_.clear();
+  is_half_connected_ = false;
   view_.reload.reset();
   Words command = haproxy_command({"--detach", fmt::format("--name={}", kProxyContainer), "--stop-signal=SIGUSR1",
                                    fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},

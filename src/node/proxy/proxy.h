@@ -78,6 +78,8 @@ class Proxy {
   Parts parts_;
   ProxyView view_;
   bool knows_routes_ = false;
+  // Docker has recorded a connection that failed midway, as on a full disk. It can neither finish nor undo that one.
+  bool is_half_connected_ = false;
   bool may_exist_ = false;  // the container; without it, Docker is not asked while HTTPS is off
   Duration changed_{0};     // the start of ProxyView::unchanged
   Duration reloaded_{0};    // the start of ProxyReload::age
