@@ -148,10 +148,8 @@ Status<> add_shared_objects(Directory& directory, const Plans& plans, std::vecto
 }
 
 bool changes_server(const Plans& plans, const std::string& identifier) {
-  return std::ranges::any_of(plans, [&](const auto& named) {
-    return std::ranges::any_of(named.second->changes, [&](const plan::ResourceChange& change) {
-      return change.action != plan::Action::kNoOp && text_of(change.before, "identifier") == identifier;
-    });
+  return any_change(plans, [&](const plan::Plan&, const plan::ResourceChange& change) {
+    return change.action != plan::Action::kNoOp && text_of(change.before, "identifier") == identifier;
   });
 }
 

@@ -83,14 +83,6 @@ Diagnostics check_etcd_image(Directory& directory, const Plans& plans) {
   return version.ok() ? check_image_edit(*version, image) : plan_unchecked(version.error());
 }
 
-template <typename Predicate>
-bool any_change(const Plans& plans, Predicate predicate) {
-  return std::ranges::any_of(plans, [&](const auto& named) {
-    const plan::Plan& plan = *named.second;
-    return std::ranges::any_of(plan.changes, [&](const plan::ResourceChange& one) { return predicate(plan, one); });
-  });
-}
-
 // Returns the states of the stacks that the run leaves out.
 Checked<std::map<std::string, const state::State*>> read_other_states(Directory& directory,
                                                                       const std::vector<std::string>& selected) {
