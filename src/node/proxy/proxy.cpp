@@ -58,6 +58,7 @@ std::string Proxy::problem() const {
   if (!error_.empty()) return "The proxy failed: " + error_;
   for (const auto& [network, attempt] : failed_networks_)
     return fmt::format("The proxy cannot join the network {}: {}", network, attempt.error);
+  if (view_.is_half_connected && is_on()) return "Docker has half connected the proxy to a network.";
   return {};
 }
 
@@ -67,12 +68,6 @@ Task<Result<bool>> Proxy::pass() {
   if (!knows_routes_ || (!is_on() && !may_exist_)) co_return false;
   const Status<> observed = co_await observe();
   if (!observed.ok()) co_return Failure{observed.error()};
-  if (is_half_connected_ && view_.is_running && view_.routes && !view_.is_leaving) {
-    // It serves the other applications until Docker can start a container again.
-    CO_TRY(co_await check_routes(*view_.routes));
-    CO_TRY(co_await stop());
-    co_return true;
-  }
   const ProxyStep step = next_proxy_step(ProxyPolicy{}, view_);
   // A container that was just started responds within a moment.
   if (step.kind == ProxyStep::Kind::kNothing) co_return view_.is_running&& view_.unchanged < kProxyPollInterval;
@@ -178,6 +173,8 @@ Task<Status<>> Proxy::observe() {
   view_.health = std::move(health);
   view_.unchanged = now - changed_;
   if (view_.reload) view_.reload->age = now - reloaded_;
+  if (view_.trial) view_.trial->age = now - tried_;
+  if (view_.is_running && !unconfirmed_networks_.empty()) co_await inspect_failed_connections();
 
   const std::set<std::string> wanted = proxy_networks(view_.routes.value_or(Routes()));
   std::erase_if(failed_networks_,
@@ -187,6 +184,18 @@ Task<Status<>> Proxy::observe() {
     if (now - attempt.time < kProxyRetryDelay) view_.failed_networks.insert(network);
   }
   co_return Status<>();
+}
+
+// If Docker does not respond, the next pass asks again.
+Task<void> Proxy::inspect_failed_connections() {
+  const std::string path = fmt::format("/containers/{}/json", kProxyContainer);
+  const DockerEngine::Response container = co_await parts_.docker.get(path);
+  if (!container.ok()) co_return;
+  for (const std::string& network : unconfirmed_networks_) {
+    if (object_at(object_at(*container, "NetworkSettings"), "Networks").contains(network))
+      view_.is_half_connected = true;
+  }
+  unconfirmed_networks_.clear();
 }
 
 Task<HttpResult> Proxy::ask(const std::string& path) {
@@ -201,6 +210,13 @@ Task<Status<>> Proxy::perform(ProxyStep step) {
   using Kind = ProxyStep::Kind;
   if (step.kind == Kind::kStart) co_return co_await start(std::move(step.config));
   if (step.kind == Kind::kStop) co_return co_await stop();
+  if (step.kind == Kind::kTry) {
+    const Status<> tried = co_await check_routes(std::move(step.config.routes));
+    warnings_.check("trying to replace the proxy", tried);
+    view_.trial = ProxyTrial{tried.ok()};
+    tried_ = parts_.loop.clock().monotonic();
+    co_return Status<>();
+  }
   if (step.kind == Kind::kLoad) {
     parts_.log.write(LogLevel::kInfo,
                      fmt::format("the proxy has {}, and is {}", count_text(std::ssize(step.config.routes), "route"),
@@ -217,12 +233,12 @@ Task<Status<>> Proxy::perform(ProxyStep step) {
   const Status<> changed = co_await docker(std::move(change));
   if (step.kind != Kind::kConnect) co_return changed;
   warnings_.check("joining " + step.network, changed);
-  if (changed.ok()) co_return changed;
+  if (changed.ok()) {
+    unconfirmed_networks_.erase(step.network);
+    co_return changed;
+  }
   failed_networks_[step.network] = {parts_.loop.clock().monotonic(), changed.error().message};
-  const std::string path = fmt::format("/containers/{}/json", kProxyContainer);
-  const DockerEngine::Response container = co_await parts_.docker.get(path);
-  if (container.ok() && object_at(object_at(*container, "NetworkSettings"), "Networks").contains(step.network))
-    is_half_connected_ = true;
+  unconfirmed_networks_.insert(step.network);
   co_return Status<>();
 }
 
@@ -241,7 +257,9 @@ Task<Status<>> Proxy::start(ProxyConfig config) {
   }
   parts_.log.write(LogLevel::kInfo, "starting the proxy");
   failed_networks_.clear();
-  is_half_connected_ = false;
+  unconfirmed_networks_.clear();
+  view_.is_half_connected = false;
+  view_.trial.reset();
   view_.reload.reset();
   Words command = haproxy_command({"--detach", fmt::format("--name={}", kProxyContainer), "--stop-signal=SIGUSR1",
                                    fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},

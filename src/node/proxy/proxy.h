@@ -62,6 +62,7 @@ class Proxy {
   Task<Status<>> check_routes(Routes routes);
   Task<Status<>> pull_from_docker_hub();
   Task<Status<>> observe();
+  Task<void> inspect_failed_connections();
   Task<HttpResult> ask(const std::string& path);
   Task<Status<>> perform(ProxyStep step);
   Task<Status<>> start(ProxyConfig config);
@@ -78,14 +79,14 @@ class Proxy {
   Parts parts_;
   ProxyView view_;
   bool knows_routes_ = false;
-  // Docker has recorded a connection that failed midway, as on a full disk. It can neither finish nor undo that one.
-  bool is_half_connected_ = false;
   bool may_exist_ = false;  // the container; without it, Docker is not asked while HTTPS is off
   Duration changed_{0};     // the start of ProxyView::unchanged
   Duration reloaded_{0};    // the start of ProxyReload::age
+  Duration tried_{0};       // the start of ProxyTrial::age
   std::string accepted_;    // the value in etcd that view_.routes came from
   std::optional<std::pair<std::string, Attempt>> rejected_;  // a later value
   std::map<std::string, Attempt> failed_networks_;
+  std::set<std::string> unconfirmed_networks_;  // failed ones, until Docker has said whether it has recorded them
   std::set<std::string> unserved_;
   std::string loaded_routes_;
   std::string error_;  // of the last step

@@ -15,7 +15,7 @@ ProxyStep load(const ProxyPolicy& policy, const ProxyView& view, const ProxyConf
   return {ProxyMove::kLoad, config};
 }
 
-ProxyStep step_of_leaving_node(const ProxyPolicy& policy, const ProxyView& view) {
+ProxyStep withdraw(const ProxyPolicy& policy, const ProxyView& view) {
   if (!view.exists) return {};
   if (!view.is_running || !policy.fail_health_check_first) return {ProxyMove::kStop};
   if (view.health && view.health->is_ready) return load(policy, view, {*view.routes, false});
@@ -36,9 +36,14 @@ bool may_be_ready(const ProxyPolicy& policy, const ProxyView& view, const std::s
 
 ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
   if (!view.routes) return view.exists ? ProxyStep{ProxyMove::kStop} : ProxyStep{};
-  if (view.is_leaving) return step_of_leaving_node(policy, view);
+  if (view.is_leaving) return withdraw(policy, view);
   const bool hangs = !view.health && view.unchanged >= policy.silence_timeout;
   if (!view.is_running || hangs) return {ProxyMove::kStart, {*view.routes, false}};
+  if (view.is_half_connected) {
+    // It serves the other applications until Docker can start its replacement.
+    if (!policy.try_before_replacing || (view.trial && view.trial->has_succeeded)) return withdraw(policy, view);
+    if (!view.trial || view.trial->age >= policy.trial_pause) return {ProxyMove::kTry, {*view.routes, true}};
+  }
   if (!view.health) return {};
   const std::set<std::string> wanted = proxy_networks(*view.routes);
   const ProxyConfig config{*view.routes, may_be_ready(policy, view, wanted)};

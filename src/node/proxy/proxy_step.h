@@ -22,8 +22,10 @@ struct ProxyPolicy {
   // pause, and until the last one has taken effect or timed out.
   Duration reload_pause = std::chrono::seconds(2);
   Duration reload_timeout = std::chrono::seconds(15);
+  Duration trial_pause = std::chrono::seconds(15);
   bool connect_first = true;
   bool fail_health_check_first = true;
+  bool try_before_replacing = true;
 };
 
 // What the proxy's health check returns.
@@ -34,6 +36,12 @@ struct ProxyHealth {
 
 struct ProxyReload {
   std::string config;  // ProxyConfig::id()
+  Duration age{0};
+};
+
+// Whether Docker could run a container.
+struct ProxyTrial {
+  bool has_succeeded = false;
   Duration age{0};
 };
 
@@ -50,6 +58,9 @@ struct ProxyView {
   bool has_served = false;                // a proxy has been ready since Docker last failed to respond
   Duration unchanged{0};                  // since the health check last changed between ready, not ready and silent
   std::optional<ProxyReload> reload;      // the last one
+  // Docker has recorded a connection that failed midway, as on a full disk. It can neither finish nor undo that one.
+  bool is_half_connected = false;
+  std::optional<ProxyTrial> trial;  // the last one since then
 };
 
 struct ProxyStep {
@@ -60,6 +71,7 @@ struct ProxyStep {
     kLoad,        // reload with `config`
     kDisconnect,  // leave `network`
     kStop,        // finish the open requests, then remove the container
+    kTry,         // run another container that only checks `config`
   };
   Kind kind = Kind::kNothing;
   ProxyConfig config = {};

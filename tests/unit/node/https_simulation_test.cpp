@@ -1,5 +1,5 @@
-// Simulates public HTTPS second by second: a load balancer, workers that reboot in turn, slow Docker commands, routes
-// that come and go, and a service with one task. The agent's own functions decide.
+// Simulates public HTTPS second by second: a load balancer, workers that reboot in turn or a disk that fills up, slow
+// Docker commands, routes that come and go, and a service with one task. The agent's own functions decide.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -24,9 +24,13 @@ struct Rules {
   bool wait_for_service = true;
 };
 
+enum class Trouble : uint8_t { kReboots, kFullDisk };
+
 struct Worker {
   ProxyView view;
+  bool has_full_disk = false;
   int changed = 0;  // times are seconds
+  int tried = 0;
   int busy_until = 0;
   ProxyStep step;
   int down_until = 0;
@@ -37,7 +41,8 @@ struct Worker {
 
 class World {
  public:
-  World(Rules rules, uint64_t seed) : rules_(rules), random_(seed), workers_(static_cast<size_t>(2 + draw(2))) {
+  World(Rules rules, Trouble trouble, uint64_t seed)
+      : rules_(rules), trouble_(trouble), random_(seed), workers_(static_cast<size_t>(2 + draw(2))) {
     add_service("shop");
     add_service("wiki");
   }
@@ -46,7 +51,8 @@ class World {
   std::string run() {
     for (now_ = 1; now_ < 900; ++now_) {
       if (draw(90) == 0) toggle_blog();
-      if (now_ > kWarmUp) reboot_in_turn();
+      if (now_ > kWarmUp && trouble_ == Trouble::kReboots) reboot_in_turn();
+      workers_.front().has_full_disk = trouble_ == Trouble::kFullDisk && now_ > kWarmUp && now_ < kDiskFreed;
       lead();
       for (Worker& worker : workers_) {
         if (now_ >= worker.down_until) run_agent(worker);
@@ -55,11 +61,13 @@ class World {
       if (std::string loss = now_ > kWarmUp ? lost_request() : ""; !loss.empty())
         return fmt::format("at {} s: {}", now_, loss);
     }
-    return reboots_ >= 2 ? "" : "the workers did not reboot";
+    if (workers_.front().view.is_half_connected) return "a proxy stays half connected";
+    return reboots_ >= 2 || trouble_ != Trouble::kReboots ? "" : "the workers did not reboot";
   }
 
  private:
   static constexpr int kWarmUp = 120;
+  static constexpr int kDiskFreed = 700;
   struct Replica {
     size_t worker = 0;
     int runs_from = 0;
@@ -131,19 +139,32 @@ class World {
     return docker;
   }
 
-  void run_agent(Worker& worker) {
+  void perform(Worker& worker, const ProxyStep& step) const {
     ProxyView& view = worker.view;
-    if (now_ < worker.busy_until) return;
-    const ProxyStep step = std::exchange(worker.step, {});
-    const bool was_ready = view.health && view.health->is_ready;
+    if (step.kind == Kind::kTry) {
+      view.trial = ProxyTrial{!worker.has_full_disk};
+      worker.tried = now_;
+    }
+    if (step.kind == Kind::kConnect && worker.has_full_disk) view.is_half_connected = true;
+    if (step.kind == Kind::kStart && worker.has_full_disk) return;
     if (step.kind == Kind::kStart || step.kind == Kind::kLoad) view.health = {step.config.is_ready, step.config.id()};
     if (step.kind == Kind::kStart || step.kind == Kind::kStop) {
       view.exists = view.is_running = step.kind == Kind::kStart;
       view.networks.clear();
+      view.is_half_connected = false;
+      view.trial.reset();
     }
     if (step.kind == Kind::kStop) view.health.reset();
-    if (step.kind == Kind::kConnect) view.networks.insert(step.network);
+    if (step.kind == Kind::kConnect && !view.is_half_connected) view.networks.insert(step.network);
     if (step.kind == Kind::kDisconnect) view.networks.erase(step.network);
+  }
+
+  void run_agent(Worker& worker) {
+    ProxyView& view = worker.view;
+    if (now_ < worker.busy_until) return;
+    const bool was_ready = view.health && view.health->is_ready;
+    perform(worker, std::exchange(worker.step, {}));
+    if (view.trial) view.trial->age = seconds(now_ - worker.tried);
     view.has_served = view.health && (view.has_served || view.health->is_ready);
     // A new agent counts from its start.
     if (was_ready != (view.health && view.health->is_ready) || draw(200) == 0) worker.changed = now_;
@@ -165,6 +186,7 @@ class World {
     if (std::ranges::none_of(replicas_, [&](auto each) { return each.runs_from <= now_; })) return "shop has no task";
     if (std::ranges::none_of(workers_, &Worker::gets_requests)) return "no worker is healthy";
     for (const Worker& worker : workers_) {
+      if (worker.has_full_disk && !worker.view.is_running) return "a proxy has stopped that no other can replace";
       const std::set<std::string>& networks = worker.view.networks;
       if (worker.gets_requests && !(networks.contains("shop_https") && networks.contains("wiki_https")))
         return "a worker can't forward a request";
@@ -173,6 +195,7 @@ class World {
   }
 
   Rules rules_;
+  Trouble trouble_;
   SeededRandom random_;
   std::vector<Worker> workers_;
   Json services_ = Json::array();
@@ -183,21 +206,25 @@ class World {
   bool has_rebooted_ = false;
 };
 
-std::string first_loss(const Rules& rules) {
+std::string first_loss(const Rules& rules, Trouble trouble = Trouble::kReboots) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
-    if (const std::string loss = World(rules, seed).run(); !loss.empty()) return fmt::format("seed {} {}", seed, loss);
+    const std::string loss = World(rules, trouble, seed).run();
+    if (!loss.empty()) return fmt::format("seed {} {}", seed, loss);
   }
   return {};
 }
 
 TEST(HttpsSimulation, NoRequestIsLost) {
   EXPECT_EQ(first_loss({}), "");
+  EXPECT_EQ(first_loss({}, Trouble::kFullDisk), "");
 }
 
 TEST(HttpsSimulation, EachRuleIsNeeded) {
   EXPECT_NE(first_loss({.proxy = {.balancer_delay = seconds(3)}}), "");
   EXPECT_NE(first_loss({.proxy = {.connect_first = false}}), "");
   EXPECT_NE(first_loss({.proxy = {.fail_health_check_first = false}}), "");
+  EXPECT_NE(first_loss({.proxy = {.fail_health_check_first = false}}, Trouble::kFullDisk), "");
+  EXPECT_NE(first_loss({.proxy = {.try_before_replacing = false}}, Trouble::kFullDisk), "");
   EXPECT_NE(first_loss({.hand_over = false}), "");
   EXPECT_NE(first_loss({.wait_for_service = false}), "");
 }

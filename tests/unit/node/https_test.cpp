@@ -188,6 +188,21 @@ TEST(Https, TheFirstProxyWaitsForAServerOfEachHost) {
   }
 }
 
+TEST(Https, AHalfConnectedProxyTakesOtherStepsBetweenItsTrials) {
+  const ProxyPolicy policy;
+  ProxyView view;
+  view.routes = Routes{{"a.example.com", {"shop", {}}}};
+  view.exists = view.is_running = view.is_half_connected = true;
+  view.health.emplace();
+  view.trial = {false, policy.trial_pause};
+  EXPECT_EQ(next_proxy_step(policy, view).kind, ProxyStep::Kind::kTry);
+  view.trial = {false, policy.trial_pause - std::chrono::milliseconds(1)};
+  EXPECT_EQ(next_proxy_step(policy, view).kind, ProxyStep::Kind::kConnect);
+  view.health.reset();
+  view.unchanged = policy.silence_timeout;
+  EXPECT_EQ(next_proxy_step(policy, view).kind, ProxyStep::Kind::kStart);
+}
+
 TEST(Https, NoReloadBeginsDuringAnother) {
   const ProxyPolicy policy;
   for (const bool is_leaving : {false, true}) {
