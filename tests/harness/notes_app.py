@@ -18,7 +18,10 @@ HOST = "notes.lab.localhost"
 STACKS = ("rds", "applications")
 VALUES = {"rds_engines": '["postgres"]', "applications": "{ notes = { database = true } }"}
 PACKAGES = ("busybox", "gunicorn", "python3-django", "python3-psycopg2", "tzdata")
-UNUSED = ("usr/share/doc", "usr/share/locale", "usr/share/man", "usr/lib/python3/dist-packages/django/contrib")
+UNUSED = (
+    *("usr/share/doc", "usr/share/locale", "usr/share/man", "usr/share/perl", "usr/lib/*/perl", "usr/lib/*/perl-base"),
+    *("usr/lib/python3/dist-packages/django/contrib", "usr/lib/python3/dist-packages/setuptools"),
+)
 
 
 def build_base(packages: tuple[str, ...], path: pathlib.Path) -> None:
@@ -26,8 +29,8 @@ def build_base(packages: tuple[str, ...], path: pathlib.Path) -> None:
         root, layer = pathlib.Path(work, "root"), pathlib.Path(work, "layer.tar")
         architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
         subprocess.run([world.ROOT / "tools/debian-root", architecture, root, *packages], check=True)
-        for unused in UNUSED:
-            shutil.rmtree(root / unused, ignore_errors=True)
+        for unused in [path for pattern in UNUSED for path in root.glob(pattern)]:
+            shutil.rmtree(unused)
         (root / "tmp").mkdir(exist_ok=True)
         (root / "usr/bin/wget").symlink_to("busybox")
         compile_all = ["/usr/bin/python3", "-m", "compileall", "-qq", "-s", str(root), "-p", "/"]
