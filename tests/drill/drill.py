@@ -19,6 +19,7 @@ from scene import Scene, Violation
 
 RECOVERY = 180  # seconds from the end of a step
 SAMPLE_INTERVAL = 10
+STEPS_BETWEEN_PLANS = 10  # of all stacks; drift stays until the next one finds it
 
 
 class Drill:
@@ -43,14 +44,14 @@ class Drill:
             for each in running:
                 each.result()
 
-    def recover(self) -> None:
+    def recover(self, plans_all: bool) -> None:
         """Waits until nothing is amiss, and each stream has had an answer since."""
         amiss: list[str] = []
 
         def is_well() -> bool:
             since = time.time()
             verdict = self.scene.verdict()
-            if verdict.status == "healthy":
+            if verdict.status == "healthy" and plans_all:
                 verdict = self.scene.verdict("all")
             amiss[:] = [f"status is {verdict.status}: {verdict.codes}"] * (verdict.status != "healthy")
             amiss.extend(f"{service} is not on two workers" for service in self.scene.crowded())
@@ -81,12 +82,13 @@ class Drill:
 
     def run(self) -> None:
         self.scene.set_up()
-        self.recover()
-        for number, step in enumerate(self.scene.plan.steps, 1):
+        self.recover(plans_all=False)
+        steps = self.scene.plan.steps
+        for number, step in enumerate(steps, 1):
             began = time.time()
             print(f"{judges.clock(began)} step {number}: {step}", flush=True)
             self.take(step)
-            self.recover()
+            self.recover(plans_all=number % STEPS_BETWEEN_PLANS == 0 or number == len(steps))
             self.judge()
             lost = [each for each in self.scene.requests() if each.error and each.ended > began]
             counts = dict(collections.Counter(each.stream for each in lost))

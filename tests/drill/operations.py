@@ -126,7 +126,10 @@ class Operations:
         def have_ended() -> bool:
             code, said = self.scene.terrace("apps", "volumes", "-json")
             jobs[:] = json.loads(said)["jobs"] if code == 0 else []
-            return code == 0 and all(each["state"] != "active" for each in jobs)
+            if code == 0 and all(each["state"] != "active" for each in jobs):
+                return True
+            time.sleep(2)  # leaves the processors to the job
+            return False
 
         until("no job runs", have_ended, 900)
         return jobs
