@@ -99,6 +99,16 @@ class Redeploys(ResultCase):
 
 
 class Unwell(ResultCase):
+    def test_power_cuts_are_no_crash_loop(self) -> None:
+        self.begin_with_shop(1)
+        self.deploy(1, 1)
+        for cuts in 1, 2, 3:
+            self.swarm.run("kill", "-stay", "worker-1")
+            self.swarm.run("boot", "worker-1")
+            until("the end is reported", lambda cuts=cuts: len(self.app("shop")["services"][0]["errors"]) == cuts, 120)
+            self.until_version(1)
+        self.assertNotIn("app_crash_loop", self.problems())
+
     def test_a_crash_loop_and_a_proxy_without_servers(self) -> None:
         self.begin_with_shop(2)
         leak = ["sh", "-c", "sleep 15; a=x; while :; do a=$$a$$a; done"]

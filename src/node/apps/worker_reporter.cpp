@@ -5,7 +5,9 @@
 #include "base/json_fields.h"
 #include "node/apps/announcement.h"
 #include "node/apps/tasks/service_labels.h"
+#include "node/apps/tasks/task_causes.h"
 #include "node/runtime/background_task.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 
@@ -119,7 +121,9 @@ Task<Status<>> WorkerReporter::read_exits() {
     }
     path = "/containers/" + text_at(container, "Id") + "/json";
     const DockerEngine::Response inspected = co_await parts_.docker.get(path);
-    if (inspected.ok()) exits[task] = exit_cause(*inspected);  // or else Docker has just removed it
+    if (!inspected.ok()) continue;  // Docker has just removed it
+    const std::chrono::seconds booted(boot_time(parts_.files, parts_.root));
+    exits[task] = has_ended_with_node(*inspected, booted) ? kEndedWithNode : exit_cause(*inspected);
   }
   report_.exits = std::move(exits);
   co_return Status<>();

@@ -1,4 +1,6 @@
 // Tests how failures of tasks get their causes, and when they fail a rollout or become a warning.
+#include <array>
+
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -196,6 +198,37 @@ TEST(AppsCrashLoop, IsAWarningAtEveryMomentUntilItIsOver) {
     swarm.record.since = kStart + int64_t{4} * period;
     EXPECT_FALSE(warns(5 * period)) << "it crashed while its deploy waited for another service";
   }
+}
+
+TEST(AppsCrashLoop, CountsNoEndThatANodeHasCaused) {
+  enum End : uint8_t { kCrash, kPowerCut, kRejected, kNotStarted, kEnds };
+  for (int history = 0; history < kEnds * kEnds * kEnds * kEnds; ++history) {
+    Swarm swarm;
+    swarm.add_service("web");
+    std::array<int, kEnds> counts{};
+    for (int rest = history, time = 100; time <= 400; rest /= kEnds, time += 100) {
+      const auto end = static_cast<End>(rest % kEnds);
+      ++counts.at(end);
+      swarm.add_task("web", end == kRejected ? "rejected" : "failed", time,
+                     end == kNotStarted ? "starting container failed: no space left on device" : "an error");
+      swarm.reports["i-1"].exits[fmt::format("web{}", time)] = end == kPowerCut ? kEndedWithNode : "";
+    }
+    EXPECT_EQ(swarm.services(410).at(0).crash_loop.has_value(), counts[kPowerCut] <= 1) << history;
+    swarm.add_task("web", "running", 420);
+    EXPECT_EQ(swarm.services(430).at(0).crash_loop.has_value(), counts[kCrash] >= 3) << history;
+  }
+}
+
+TEST(AppsCauses, AProgramsOwnCode255IsNoPowerCut) {
+  const auto has_ended = [](int code, int started, int finished) {
+    const Json state{{"ExitCode", code}, {"StartedAt", at(started)}, {"FinishedAt", at(finished)}};
+    return has_ended_with_node({{"State", state}}, seconds(kStart));
+  };
+  EXPECT_TRUE(has_ended(255, -900, -5));
+  EXPECT_TRUE(has_ended(255, -900, 5));
+  EXPECT_FALSE(has_ended(1, -900, -5));
+  EXPECT_FALSE(has_ended(255, -900, -600));
+  EXPECT_FALSE(has_ended(255, 5, 10));
 }
 
 TEST(AppsRollout, ToAVersionThatHasRunIsRetriedWhileItsTasksAreSteady) {

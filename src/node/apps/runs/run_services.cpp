@@ -25,7 +25,7 @@ void read_run_task(const Json& task, RunTask& run) {
   if (state == "complete" || state == "failed" || state == "rejected") {
     run.state = RunTask::State::kEnded;
     const auto code = static_cast<int>(number_at(container, "ExitCode"));
-    const bool has_started = code != kStartFailed || !run.error.starts_with("starting container failed");
+    const bool has_started = code != kStartFailed || !run.error.starts_with(kStartError);
     if (state == "complete" || (code != 0 && has_started)) run.exit_code = code;
   } else if (!should_run(task) || state == "shutdown" || state == "orphaned") {
     run.state = RunTask::State::kLost;

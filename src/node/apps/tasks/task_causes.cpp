@@ -15,6 +15,10 @@ using Json = nlohmann::json;
 
 constexpr Duration kCauseTimeout = std::chrono::seconds(5);  // a node looks for exited tasks every two seconds
 
+// Docker gives this code to the containers that it misses at its start, a moment before the agent's. So may a program.
+constexpr uint64_t kMissingContainerCode = 255;
+constexpr Duration kDockersLead = std::chrono::minutes(2);
+
 // A worker drops the error of its pull, and reports only that it lacks the image.
 std::string with_registry_error(const std::string& error, const std::string& said) {
   static const RE2 kRefusal("(?i)no basic auth|unauthorized|denied|authentication required");
@@ -23,6 +27,12 @@ std::string with_registry_error(const std::string& error, const std::string& sai
 }
 
 }  // namespace
+
+bool has_ended_with_node(const Json& container, Duration booted) {
+  const Json& state = object_at(container, "State");
+  return number_at(state, "ExitCode") == kMissingContainerCode && aws::timestamp_at(state, "StartedAt") < booted &&
+         aws::timestamp_at(state, "FinishedAt") >= booted - kDockersLead;
+}
 
 void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now) {
   std::map<std::string, std::string> instances = instances_by_node(docker.nodes);

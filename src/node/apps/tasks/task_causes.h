@@ -9,6 +9,14 @@ namespace terrace::node {
 // The label of a service with what its registry said in place of serving its image.
 inline constexpr const char* kRegistryErrorLabel = "terrace.registry-error";
 
+// The beginning of Docker's error for a container that it has created, and could not start.
+inline constexpr const char* kStartError = "starting container failed";
+// What a node reports of a container for which has_ended_with_node() holds.
+inline constexpr const char* kEndedWithNode = "its node has restarted";
+
+// Returns whether an inspected container was still running when its node went down. `booted` is from boot_time().
+bool has_ended_with_node(const nlohmann::json& container, Duration booted);
+
 // Changes the errors of the tasks, and sets DockerView::awaiting_causes. `now` is wall time.
 void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now);
 

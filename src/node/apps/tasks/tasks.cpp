@@ -18,6 +18,7 @@
 #include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/slots.h"
+#include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/repair/volume_watch.h"
 
@@ -158,7 +159,7 @@ class Tasks {
     std::optional<CrashLoop> latest;
     for (const Slot& slot : slots_) {
       TaskList crashed = slot.all;
-      std::erase_if(crashed, [&](const Json* task) { return !is_current(*task) || !has_crashed(*task); });
+      std::erase_if(crashed, [&](const Json* task) { return !is_current(*task) || !has_crashed(*task, slot); });
       if (crashed.size() < kEndsOfCrashLoop) continue;
       const CrashLoop loop{status_time(*crashed[kEndsOfCrashLoop - 1]), status_time(*crashed[0]),
                            has_exited(*crashed[0])};
@@ -168,9 +169,13 @@ class Tasks {
   }
 
  private:
-  // A program may exit with 0 after some work, to be started again.
-  bool has_crashed(const Json& task) const {
-    return (has_exited(task) || task_state(task) == "rejected") && !error_of(task).empty();
+  // A program may exit with 0 after some work, to be started again. A node's trouble says nothing about the program: a
+  // power cut never counts, and a failed start, as on a full disk, only while the replica does not run.
+  bool has_crashed(const Json& task, const Slot& slot) const {
+    const std::string error = text_at(object_at(task, "Status"), "Err");
+    if (error == kEndedWithNode || error_of(task).empty()) return false;
+    if (task_state(task) == "rejected" || error.starts_with(kStartError)) return !is_running(*slot.task);
+    return has_exited(task);
   }
   bool has_completed_at_once(const Json& task) const {
     const Json& spec = object_at(service_, "Spec");
