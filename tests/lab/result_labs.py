@@ -105,7 +105,7 @@ class Unwell(ResultCase):
         for cuts in 1, 2, 3:
             self.swarm.run("kill", "-stay", "worker-1")
             self.swarm.run("boot", "worker-1")
-            until("the end is reported", lambda cuts=cuts: len(self.app("shop")["services"][0]["errors"]) == cuts, 120)
+            until("the end is reported", lambda cuts=cuts: len(self.app("shop")["services"][0]["faults"]) == cuts, 120)
             self.until_version(1)
         self.assertNotIn("app_crash_loop", self.problems())
 
