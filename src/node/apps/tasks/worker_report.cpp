@@ -1,5 +1,7 @@
 #include "node/apps/tasks/worker_report.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
@@ -14,6 +16,19 @@ using Json = nlohmann::json;
 
 constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
 constexpr size_t kMaxReportedDisks = 8;
+
+// Returns the last output of the checks that made a container unhealthy. Docker goes on checking while it stops the
+// container, and such a check may be killed or fail to start. Its log has only the last five checks.
+std::string failed_checks_output(const Json& checks, uint64_t streak, uint64_t retries) {
+  const size_t first = checks.size() - std::min<size_t>(streak, checks.size());
+  const size_t end = checks.size() - std::min<size_t>(streak - retries, checks.size() - 1);
+  std::string last;
+  for (size_t index = first; index < end; ++index) {
+    std::string output(trim(text_at(checks[index], "Output")));
+    if (!output.empty()) last = std::move(output);
+  }
+  return last;
+}
 
 }  // namespace
 
@@ -78,11 +93,12 @@ std::string exit_cause(const Json& container) {
   }
   // Docker calls every stopped container with a health check unhealthy, so the failed checks count.
   const Json& health = object_at(state, "Health");
-  const uint64_t retries = number_at(object_at(object_at(container, "Config"), "Healthcheck"), "Retries");
+  const uint64_t configured = number_at(object_at(object_at(container, "Config"), "Healthcheck"), "Retries");
+  const uint64_t retries = configured == 0 ? kDefaultHealthRetries : configured;
+  const uint64_t streak = number_at(health, "FailingStreak");
   const Json& checks = list_at(health, "Log");
-  if (checks.empty() || number_at(health, "FailingStreak") < (retries == 0 ? kDefaultHealthRetries : retries))
-    return {};
-  const std::string output(trim(text_at(checks.back(), "Output")));
+  if (checks.empty() || streak < retries) return {};
+  const std::string output = failed_checks_output(checks, streak, retries);
   return one_line(output.empty() ? "unhealthy: its health check failed without output"
                                  : "unhealthy: its health check printed: " + output);
 }
