@@ -87,6 +87,22 @@ TEST(AppsCauses, AContainerTellsOfMemoryAndOfItsHealthCheck) {
   EXPECT_EQ(cause("[]"), "");
 }
 
+TEST(AppsCauses, AHealthCheckDuringTheStopHidesNoOutput) {
+  for (const char* last : {"", "OCI runtime exec failed: cannot exec in a stopped container"}) {
+    for (int retries = 1; retries <= 7; ++retries) {
+      for (int streak = retries + 1; streak <= retries + 7; ++streak) {
+        Json log = Json::array();
+        for (int age = 4; age > 0; --age) log.push_back({{"Output", age < streak ? "no database" : "well"}});
+        log.push_back({{"Output", last}});
+        Json container;
+        container["State"]["Health"] = {{"FailingStreak", streak}, {"Log", log}};
+        container["Config"]["Healthcheck"]["Retries"] = retries;
+        EXPECT_THAT(exit_cause(container), testing::EndsWith(": no database")) << container;
+      }
+    }
+  }
+}
+
 TEST(AppsCauses, AReportIsReadBackAndAForgedOneIsBounded) {
   const WorkerReport report{{{"a", ""}, {"b", "out of memory"}}, {"shop.example.com"}};
   EXPECT_EQ(parse_worker_report(to_text(report)), report);
@@ -204,7 +220,7 @@ TEST(AppsCrashLoop, CountsNoEndThatANodeHasCaused) {
   enum End : uint8_t { kCrash, kPowerCut, kRejected, kNotStarted, kEnds };
   for (int history = 0; history < kEnds * kEnds * kEnds * kEnds; ++history) {
     Swarm swarm;
-    swarm.add_service("web");
+    swarm.add_service("web")["UpdateStatus"] = {{"State", "completed"}, {"StartedAt", at(0)}};
     std::array<int, kEnds> counts{};
     for (int rest = history, time = 100; time <= 400; rest /= kEnds, time += 100) {
       const auto end = static_cast<End>(rest % kEnds);
@@ -216,6 +232,7 @@ TEST(AppsCrashLoop, CountsNoEndThatANodeHasCaused) {
     EXPECT_EQ(swarm.services(410).at(0).crash_loop.has_value(), counts[kPowerCut] <= 1) << history;
     swarm.add_task("web", "running", 420);
     EXPECT_EQ(swarm.services(430).at(0).crash_loop.has_value(), counts[kCrash] >= 3) << history;
+    EXPECT_EQ(swarm.services(421).at(0).phase == ServicePhase::kFailed, counts[kCrash] >= 3) << history;
   }
 }
 

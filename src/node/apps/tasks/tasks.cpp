@@ -89,6 +89,14 @@ bool is_job(const Json& service) {
   return mode.contains("ReplicatedJob") || mode.contains("GlobalJob");
 }
 
+// Returns whether a task's end counts towards a crash loop. A node's trouble says nothing about the program: a power
+// cut never counts, and a failed start, as on a full disk, only while the replica does not run.
+bool has_ended_by_itself(const Json& task, const Slot& slot) {
+  const std::string error = text_at(object_at(task, "Status"), "Err");
+  if (task_state(task) == "rejected" || error.starts_with(kStartError)) return !is_running(*slot.task);
+  return has_exited(task) && error != kEndedWithNode;
+}
+
 // The tasks of one service, the newest first.
 class Tasks {
  public:
@@ -169,13 +177,9 @@ class Tasks {
   }
 
  private:
-  // A program may exit with 0 after some work, to be started again. A node's trouble says nothing about the program: a
-  // power cut never counts, and a failed start, as on a full disk, only while the replica does not run.
+  // A program may exit with 0 after some work, to be started again.
   bool has_crashed(const Json& task, const Slot& slot) const {
-    const std::string error = text_at(object_at(task, "Status"), "Err");
-    if (error == kEndedWithNode || error_of(task).empty()) return false;
-    if (task_state(task) == "rejected" || error.starts_with(kStartError)) return !is_running(*slot.task);
-    return has_exited(task);
+    return has_ended_by_itself(task, slot) && !error_of(task).empty();
   }
   bool has_completed_at_once(const Json& task) const {
     const Json& spec = object_at(service_, "Spec");
@@ -223,8 +227,9 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
       ++counts.live;
       const bool is_steady = is_running(task) && status_time(task) <= running_since;
       const bool is_outdated = is_running(task) && std::ranges::any_of(slot.newer, has_ended);
-      const bool is_looping =
-          !is_steady && std::cmp_greater_equal(std::ranges::count_if(slot.all, has_ended), kEndsOfCrashLoop);
+      const auto ends = std::ranges::count_if(
+          slot.all, [&](const Json* each) { return tasks.is_of_update(*each) && has_ended_by_itself(*each, slot); });
+      const bool is_looping = !is_steady && std::cmp_greater_equal(ends, kEndsOfCrashLoop);
       counts.steady += is_steady && std::ranges::none_of(slot.newer, is_starting) ? 1 : 0;
       counts.broken += is_outdated || is_looping ? 1 : 0;
       continue;
