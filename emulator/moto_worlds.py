@@ -170,6 +170,8 @@ def main():
     parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
     options = parser.parse_args()
     tuning.cache_lookups()
+    tuning.list_versions_without_copies()
+    tuning.find_tags_by_id()
     keep_policies()
     moto_more.add_placement_groups()
     connect_endpoints.install()

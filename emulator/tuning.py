@@ -6,7 +6,10 @@ from typing import Any
 
 from moto import backends
 from moto.core import errors, responses, utils
+from moto.ec2.models.core import TaggedEC2Resource
+from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
 from moto.moto_server import werkzeug_app
+from moto.s3.models import FakeKey
 from werkzeug.test import Client
 
 from .calls import rest_operations
@@ -52,6 +55,24 @@ def cache_lookups() -> None:
     errors.ErrorLookupFactory = lambda: factory
     services = {name.replace("-", ""): name for name in utils.Session().get_available_services()}
     utils.service_name_from_moto_package_name = lambda package: services.get(package, package)
+
+
+def list_versions_without_copies() -> None:
+    """For each list of versions, moto copies the content of the whole bucket, and never frees it."""
+    FakeKey.__deepcopy__ = lambda key, _: key
+
+
+def find_tags_by_id() -> None:
+    """moto searches all of EC2's tags for those of each object."""
+
+    def get_tags(resource: Any) -> list[dict[str, str]]:
+        if not resource.id:
+            return []
+        owner = {"resource_id": resource.id, "resource_type": EC2_PREFIX_TO_RESOURCE.get(get_prefix(resource.id), "")}
+        tags = resource.ec2_backend.tags.get(resource.id, {})
+        return [owner | {"key": key, "value": value} for key, value in tags.items()]
+
+    TaggedEC2Resource.get_tags = get_tags
 
 
 def create_application(service: str) -> Any:
