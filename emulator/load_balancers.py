@@ -29,6 +29,7 @@ METRICS_INTERVAL = 60
 COMMON = """\
 global
   maxconn 2000
+  ssl-default-bind-curves X25519:P-256  # haproxy may choose P-384, which more than doubles the cost of a request
   stats socket unix@control level admin
 defaults
   mode http

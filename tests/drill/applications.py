@@ -72,7 +72,6 @@ def notes(version: str, broken: str = "") -> Compose:
 def shop(version: str, broken: str = "") -> Compose:
     """Its only way to break is an image of the cluster's registry, for which it has no login."""
     compose = public_shop.compose(int(version))
-    compose["services"]["web"]["healthcheck"] |= CHECK_TIMES
     if broken:
         compose["services"]["web"]["image"] = f"{REGISTRY}/lab/notes:private"
     return compose

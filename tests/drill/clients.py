@@ -15,7 +15,6 @@ from typing import Any
 
 NOTES, LIVE, SHOP = (f"{name}.lab.localhost" for name in ("notes", "live", "shop"))
 TLS = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
-TLS.set_ecdh_curve("prime256v1")  # HAProxy would choose P-384, which more than doubles the cost of a request
 CLOSE = 0x88  # the first byte of a WebSocket's closing frame
 
 

@@ -126,12 +126,9 @@ class Operations:
         def have_ended() -> bool:
             code, said = self.scene.terrace("apps", "volumes", "-json")
             jobs[:] = json.loads(said)["jobs"] if code == 0 else []
-            if code == 0 and all(each["state"] != "active" for each in jobs):
-                return True
-            time.sleep(2)  # leaves the processors to the job
-            return False
+            return code == 0 and all(each["state"] != "active" for each in jobs)
 
-        until("no job runs", have_ended, 900)
+        until("no job runs", have_ended, 900, pause=2)
         return jobs
 
     def data_job(self, step: Step, *words: str, killed_after: float = 0) -> dict[str, Any]:

@@ -13,12 +13,12 @@ import time
 THREADS = 4
 PAUSE = 0.1
 PATH, WORD = sys.argv[2:] or ("/cgi-bin/slow", "version")
+TLS = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
 
 
 class Connection(http.client.HTTPConnection):
     def connect(self) -> None:
-        context = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
-        self.sock = context.wrap_socket(socket.create_connection(("127.0.0.1", 443), 20), server_hostname=self.host)
+        self.sock = TLS.wrap_socket(socket.create_connection(("127.0.0.1", 443), 20), server_hostname=self.host)
 
 
 def send(host: str, method: str, keeps_alive: bool) -> None:

@@ -2,10 +2,12 @@
 
 import contextlib
 import pathlib
+import shutil
 import tempfile
 from collections.abc import Iterator
 from typing import Any
 
+import nodes
 import swarm
 
 HOST = "shop.lab.localhost"
@@ -34,6 +36,13 @@ def small_lab() -> Iterator[tuple[swarm.Swarm, pathlib.Path]]:
             yield cluster, folder
 
 
+def check_times() -> dict[str, str]:
+    """A task is healthy after a second. Each check starts a process, so the later ones are rare."""
+    if shutil.which("dockerd") != str(nodes.PROGRAMS / "dockerd"):
+        return {"interval": "1s"}  # Debian 12's Docker has no start_interval
+    return {"start_interval": "1s", "start_period": "60s", "interval": "30s"}
+
+
 def compose(version: int, replicas: int = 2, host: str = HOST) -> dict[str, Any]:
     check = ["CMD", "wget", "-qO-", "http://127.0.0.1:8080/"]
     web = {
@@ -41,7 +50,7 @@ def compose(version: int, replicas: int = 2, host: str = HOST) -> dict[str, Any]
         # As the manual asks, it finishes its open requests on SIGTERM. It accepts no new ones.
         "command": ["sh", "-c", "httpd -f -p 8080 -h /www & trap 'kill $$!; sleep 2' TERM; wait"],
         "environment": {"VERSION": str(version)},
-        "healthcheck": {"test": check, "interval": "1s", "timeout": "20s"},
+        "healthcheck": {"test": check, "timeout": "20s"} | check_times(),
         "deploy": {"endpoint_mode": "dnsrr", "replicas": replicas, "labels": {"terrace.https": f"{host}:8080"}},
     }
     return {"services": {"web": web}}
