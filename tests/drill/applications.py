@@ -18,8 +18,6 @@ exec gunicorn --bind=0.0.0.0:8000 --threads=8 --graceful-timeout=60 notes.wsgi""
 STORE = """while :; do echo $$HOSTNAME >>/data/writers; busybox sleep 1; done &
 redis-server --dir /data --appendonly yes --appendfsync always --protected-mode no &
 trap 'kill $$!; busybox sleep 6; exit' TERM; wait $$!"""
-# Docker's own interval: each check starts a process, and frequent ones take a large part of a lab's processor time.
-CHECK_TIMES = {"interval": "30s", "start_period": "60s"}
 BROKEN_WEB = {
     "crashes": {"command": ["python3", "-c", "import payments"]},
     "is unhealthy": {"healthcheck": {"test": ["CMD", "busybox", "false"], "interval": "2s"}},
@@ -36,7 +34,7 @@ def push(lab: swarm.Swarm) -> None:
 
 def public(host: str, port: int, check: list[str]) -> Compose:
     return {
-        "healthcheck": {"test": ["CMD", *check]} | CHECK_TIMES,
+        "healthcheck": {"test": ["CMD", *check]} | public_shop.check_times(),
         "deploy": {"replicas": 2, "labels": {"terrace.https": f"{host}.lab.localhost:{port}"}},
     }
 

@@ -5,26 +5,21 @@ import http.client
 import itertools
 import json
 import os
-import socket
-import ssl
 import sys
 import threading
 import time
 from collections.abc import Callable
 from typing import Any
 
+from balancer_connection import Connection
+
 NOTES, LIVE, SHOP = (f"{name}.lab.localhost" for name in ("notes", "live", "shop"))
-TLS = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
+TIMEOUT = 45
 CLOSE = 0x88  # the first byte of a WebSocket's closing frame
 
 
-class Connection(http.client.HTTPConnection):
-    def connect(self) -> None:
-        self.sock = TLS.wrap_socket(socket.create_connection(("127.0.0.1", 443), 45), server_hostname=self.host)
-
-
 def send(host: str, path: str, body: object = None) -> str:
-    connection = Connection(host)
+    connection = Connection(host, timeout=TIMEOUT)
     try:
         connection.request("GET" if body is None else "POST", path, None if body is None else str(body))
         response = connection.getresponse()
@@ -37,7 +32,7 @@ def send(host: str, path: str, body: object = None) -> str:
 
 def chat(_: int) -> dict[str, Any]:
     """Keeps a WebSocket busy for ten seconds. The server may close it properly."""
-    connection = Connection(LIVE)
+    connection = Connection(LIVE, timeout=TIMEOUT)
     upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13"}
     connection.request("GET", "/", headers=upgrade | {"Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="})
     with connection.sock as sock, sock.makefile("rb") as frames:

@@ -63,9 +63,8 @@ class Scene:
             self.must("apps", "deploy", self.write(app, "1"))
             self.settle(app, "1")
         until("the applications answer", lambda: self.stored("store") is not None and self.get("shop", "") == "up")
-        self.lab.start_asking(
-            "clients", sys.executable, str(pathlib.Path(__file__).with_name("clients.py")), str(self.record)
-        )
+        clients, harness = pathlib.Path(__file__).with_name("clients.py"), pathlib.Path(swarm.__file__).parent
+        self.lab.start_asking("clients", "env", f"PYTHONPATH={harness}", sys.executable, str(clients), str(self.record))
 
     def write(self, app: str, version: str, broken: str = "") -> str:
         folder = self.folder / version / app

@@ -4,25 +4,20 @@ alive."""
 
 import http.client
 import os
-import socket
-import ssl
 import sys
 import threading
 import time
 
+from balancer_connection import Connection
+
 THREADS = 4
 PAUSE = 0.1
 PATH, WORD = sys.argv[2:] or ("/cgi-bin/slow", "version")
-TLS = ssl.create_default_context(cafile=os.environ["CURL_CA_BUNDLE"])
-
-
-class Connection(http.client.HTTPConnection):
-    def connect(self) -> None:
-        self.sock = TLS.wrap_socket(socket.create_connection(("127.0.0.1", 443), 20), server_hostname=self.host)
+TIMEOUT = 20
 
 
 def send(host: str, method: str, keeps_alive: bool) -> None:
-    connection = Connection(host)
+    connection = Connection(host, timeout=TIMEOUT)
     while True:
         try:
             connection.request(method, PATH, b"order" if method == "POST" else None)
