@@ -101,6 +101,35 @@ class UnderWrites(BackupCase):
             self.assert_has(written)
 
 
+class LateDisconnect(BackupCase):
+    def on_worker(self, *words: str) -> str:
+        return self.swarm.run("exec", "-node=worker-1", *words)
+
+    def ports_to_the_manager(self) -> set[str]:
+        connections = self.on_worker("ss", "-Htn", "state", "established", "dport", "=", ":2377")
+        return {line.split()[2].rpartition(":")[2] for line in connections.splitlines()}
+
+    def logs_by_docker(self) -> str:
+        return self.swarm.run("exec", "-node=etcd-1", "docker", "service", "logs", "shop_postgres", expect=None)
+
+    def test_a_backup_and_logs_come_from_a_node_that_docker_calls_unavailable(self) -> None:
+        """The manager sees a worker's old connection end after its new one has begun, as behind a frozen manager."""
+        self.begin_with_writers("-workers=1")
+        self.deploy_writers()
+        old = self.ports_to_the_manager()
+        rule = "OUTPUT", "-p", "tcp", "-m", "multiport", "--sports", ",".join(old), "-j", "DROP"
+        self.on_worker("iptables", "-I", *rule)
+        until("the worker connects again", lambda: self.ports_to_the_manager() - old, 120, pause=1)
+        self.assertIn("ready to accept", self.logs_by_docker())
+        self.on_worker("iptables", "-D", *rule)
+        until("Docker has lost the worker's logs", lambda: "is not available" in self.logs_by_docker(), 120, pause=1)
+
+        backup, written = self.back_up()
+        self.assertIn("ready to accept", self.terrace("apps", "logs", "shop", "postgres", expect=1))
+        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+        self.assert_has(written)
+
+
 class BadDays(BackupCase):
     def test_what_fails_loses_nothing(self) -> None:
         self.begin_with_writers("-workers=2")

@@ -4,6 +4,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
+#include "node/apps/tasks/swarm_logs.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 
@@ -13,7 +14,8 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr size_t kMaxServiceBytes = 16U << 20U;  // per service, including Docker's prefix of each line
+constexpr size_t kMaxServiceBytes = 16U << 20U;
+constexpr Duration kMaxFollowTime = std::chrono::seconds(10);  // for all services of a request
 constexpr Duration kResponseLifetime = std::chrono::hours(1);
 
 // Returns the names of a service's tasks by id, such as "web.1". Tasks of a global service have none.
@@ -26,11 +28,11 @@ std::map<std::string, std::string> task_names(const Json& tasks, const std::stri
   return names;
 }
 
-// Returns the path of a service's task in Docker's API, or an empty string if the service has no task of that name.
-std::string task_path(const Json& tasks, const std::string& service_id, const std::string& name) {
+// Returns the ID of a service's task, or an empty string if the service has no task of that name.
+std::string id_of_task(const Json& tasks, const std::string& service_id, const std::string& name) {
   for (const Json& task : tasks) {
-    const std::string id = text_at(task, "ID");
-    if (text_at(task, "ServiceID") == service_id && name.ends_with("." + id)) return "/tasks/" + id;
+    std::string id = text_at(task, "ID");
+    if (text_at(task, "ServiceID") == service_id && name.ends_with("." + id)) return id;
   }
   return {};
 }
@@ -94,28 +96,28 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
   const Json services = observed_.docker().services;
   const Json tasks = observed_.docker().tasks;
   const std::string selector = request.app + "_" + request.service;
+  const Duration began = loop_.clock().monotonic();
+  std::set<std::string> ready_nodes = ready_node_ids(observed_.docker().nodes);
   bool is_found = false;
   for (const Json& service : services) {
     const std::string name = text_at(object_at(service, "Spec"), "Name");
     if (request.service.empty() ? !name.starts_with(selector) : name != selector) continue;
     is_found = true;
-    const std::string id = text_at(service, "ID");
-    const std::string source = request.task.empty() ? "/services/" + id : task_path(tasks, id, request.task);
-    if (source.empty()) co_return LogResponse{{}, "Docker no longer has the task " + request.task};
-    std::string path = fmt::format("{}/logs?stdout=1&stderr=1&timestamps=1&details=1&tail={}", source,
-                                   is_search(request) ? kMaxLogLines : std::min(request.tail, kMaxLogLines));
-    if (!request.since.empty()) path += "&since=" + since_text(request.since);
-    const Result<std::string, DockerError> read = co_await docker_.read(path, kMaxServiceBytes);
-    const std::string short_name = name.substr(request.app.size() + 1);
-    if (!read.ok()) {
-      response.error = short_name + ": " + read.error().message;
-      continue;
+    LogQuery query{.service = text_at(service, "ID"),
+                   .tail = is_search(request) ? kMaxLogLines : std::min(request.tail, kMaxLogLines),
+                   .max_bytes = kMaxServiceBytes,
+                   .short_name = name.substr(request.app.size() + 1)};
+    query.task_names = task_names(tasks, query.short_name, query.service);
+    if (!request.since.empty()) query.since = since_text(request.since);
+    if (!request.task.empty()) {
+      query.task = id_of_task(tasks, query.service, request.task);
+      if (query.task.empty()) co_return LogResponse{{}, "Docker no longer has the task " + request.task};
     }
-    LogResponse own = log_lines(*read, short_name, task_names(tasks, short_name, id));
+    if (loop_.clock().monotonic() - began >= kMaxFollowTime) ready_nodes.clear();
+    LogResponse own = co_await read_swarm_logs(docker_, query, ready_nodes);
     if (is_search(request)) select_lines(request, &own.lines);
-    if (read->size() >= kMaxServiceBytes) own.error = "it has too many lines. Limit them with -since";
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
-    if (!own.error.empty()) response.error = short_name + ": " + own.error;
+    if (!own.error.empty()) response.error = query.short_name + ": " + own.error;
   }
   if (!is_found)
     response.error = request.service.empty() ? "it has no services" : "it has no service " + request.service;

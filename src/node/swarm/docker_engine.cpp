@@ -21,6 +21,15 @@ DockerError no_response(std::string message) {
   return DockerError{DockerError::kNoResponse, std::move(message)};
 }
 
+Command docker_command(const std::string& socket, const std::vector<std::string>& arguments, Duration timeout) {
+  Command command;
+  command.arguments = {"docker"};
+  command.arguments.insert(command.arguments.end(), arguments.begin(), arguments.end());
+  command.environment = {{"DOCKER_HOST", "unix://" + socket}};
+  command.timeout = timeout;
+  return command;
+}
+
 }  // namespace
 
 std::string DockerError::last_line() const {
@@ -107,11 +116,7 @@ Task<Result<std::string, DockerError>> DockerEngine::read(std::string path, size
 
 Task<Result<std::string, DockerError>> DockerEngine::run(std::vector<std::string> arguments, Duration timeout) {
   const std::string name = arguments.empty() ? "docker" : "docker " + arguments.front();
-  Command command;
-  command.arguments = {"docker"};
-  command.arguments.insert(command.arguments.end(), arguments.begin(), arguments.end());
-  command.environment = {{"DOCKER_HOST", "unix://" + socket_}};
-  command.timeout = timeout;
+  Command command = docker_command(socket_, arguments, timeout);
   std::string output;
   std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
   const Result<ExitStatus> status = co_await processes_.execute(std::move(command), std::move(append));
@@ -123,6 +128,16 @@ Task<Result<std::string, DockerError>> DockerEngine::run(std::vector<std::string
   }
   if (output.empty()) output = name + ": " + status->text();
   co_return Failure{DockerError{DockerError::kRejected, std::move(output)}};
+}
+
+Task<std::string> DockerEngine::follow(std::vector<std::string> arguments, Duration time, size_t limit) {
+  Command command = docker_command(socket_, arguments, time);
+  std::string output;
+  std::function<void(std::string_view)> append = [&output, limit](std::string_view bytes) {
+    output += bytes.substr(0, limit - output.size());
+  };
+  (void)co_await processes_.execute(std::move(command), std::move(append));
+  co_return output;
 }
 
 }  // namespace terrace::node

@@ -51,6 +51,8 @@ class DockerEngine {
   // Runs `docker ARGUMENTS...` against this engine. Returns its standard output and error together. If the command
   // fails, that output is the error's message.
   Task<Result<std::string, DockerError>> run(std::vector<std::string> arguments, Duration timeout);
+  // Runs a command that has no end for `time`. Returns the first `limit` bytes of its output, errors included.
+  Task<std::string> follow(std::vector<std::string> arguments, Duration time, size_t limit);
 
  private:
   HttpRequest request_for(const std::string& method, const std::string& path) const;

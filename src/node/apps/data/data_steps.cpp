@@ -9,7 +9,7 @@
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/deploy/deployment.h"
-#include "node/apps/tasks/logs.h"
+#include "node/apps/tasks/swarm_logs.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -20,6 +20,8 @@ using StepProgress = Result<std::optional<StepResult>>;
 
 constexpr int64_t kStepWaitSeconds = 1500;  // longer than a deploy and its rollback
 constexpr size_t kRunOutputBytes = 1U << 20U;
+constexpr Duration kRunOutputTimeout = std::chrono::minutes(1);  // for a node to find a new manager
+constexpr Duration kRunOutputPause = std::chrono::seconds(2);
 
 StepProgress done_if(bool is_done) {
   return is_done ? std::optional(StepResult()) : std::nullopt;
@@ -99,9 +101,16 @@ Task<Result<StepResult>> DataKeeper::expire(std::string app, std::set<std::strin
 }
 
 Task<Result<StepResult>> DataKeeper::read_output(DataStep step, Run run) {
-  const std::string path = "/services/" + run.name() + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail=200";
-  const Result<std::string, DockerError> output = co_await parts_.docker.read(path, kRunOutputBytes);
-  co_return read_run_output(step, run, output.ok() ? log_lines(*output, "", {}).lines : std::vector<LogLine>());
+  const LogQuery query{.service = run.name(), .tail = 200, .max_bytes = kRunOutputBytes};
+  const Duration deadline = parts_.loop.clock().monotonic() + kRunOutputTimeout;
+  while (true) {
+    const std::set<std::string> ready_nodes = ready_node_ids(parts_.observed.docker().nodes);
+    const LogResponse output = co_await read_swarm_logs(parts_.docker, query, ready_nodes);
+    Result<StepResult> result = read_run_output(step, run, output.lines);
+    if (result.ok() || run.state != RunState::kSucceeded || output.error.empty()) co_return result;
+    if (parts_.loop.clock().monotonic() >= deadline) co_return Failure{result.error().message + ": " + output.error};
+    co_await parts_.loop.sleep(kRunOutputPause);
+  }
 }
 
 DataKeeper::Progress DataKeeper::follow_run(const DataJob& job) {

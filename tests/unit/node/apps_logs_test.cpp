@@ -1,0 +1,73 @@
+// Tests reading logs through a manager. The error and the lines' format are those of Docker 28.5.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/loop.h"
+#include "node/apps/tasks/swarm_logs.h"
+#include "support/scripted_network.h"
+
+namespace terrace::node {
+namespace {
+
+class SwarmLogs : public testing::Test, public Processes {
+ public:
+  Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                std::function<void(std::string_view)> output) override {
+    arguments_ = std::move(command.arguments);
+    output(followed_);
+    co_return ExitStatus();
+  }
+
+ protected:
+  static std::string line(size_t number) {
+    return fmt::format("2026-12-31T17:49:4{0}.000000000Z com.docker.swarm.task.id=t {0}\n", number);
+  }
+  static std::string frame(char stream, const std::string& text) {
+    return stream + std::string(6, '\0') + static_cast<char>(text.size()) + text;
+  }
+
+  // Docker's API returns line 2, and calls the node "n1" unavailable. Returns the lines' texts.
+  std::string read(const LogQuery& query, const std::set<std::string>& ready_nodes) {
+    test::ScriptedNetwork network;
+    network.otherwise([](const HttpRequest& request) {
+      request.on_body(frame(1, line(2)) + frame(3, "for the following reasons: node n1 is not available\n"));
+      return HttpResult(HttpResponse{200, {}, {}});
+    });
+    DockerEngine docker(network, *this, "docker.sock");
+    SystemClock clock;
+    const LogResponse response = Loop(clock, nullptr).run(read_swarm_logs(docker, query, ready_nodes));
+    EXPECT_THAT(response.error, testing::HasSubstr("node n1"));
+    std::string texts;
+    for (const LogLine& each : response.lines) texts += each.text;
+    return texts;
+  }
+
+  std::string followed_;
+  std::vector<std::string> arguments_;
+};
+
+TEST_F(SwarmLogs, AddsEachWholeLineOnceWhereverTheFollowingEnds) {
+  const std::string all = line(1) + line(2) + line(3) + "context canceled by signal\n";
+  const std::vector<std::string> expected = {"2", "12", "12", "123"};
+  for (size_t size = 0; size <= all.size(); ++size) {
+    followed_ = all.substr(0, size);
+    EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, {"n1"}), expected.at(size / line(1).size())) << size;
+  }
+}
+
+TEST_F(SwarmLogs, FollowsWithinTheQuerysLimits) {
+  for (size_t number = 1; number <= 9; ++number) followed_ += line(number);
+  EXPECT_EQ(read({"s", "t", 7, "5.0", 4 * line(1).size()}, {"n1"}), "1234");
+  EXPECT_THAT(arguments_, testing::IsSupersetOf({"--tail=7", "--since=5.0", "t"}));
+}
+
+TEST_F(SwarmLogs, DoesNotWaitForANodeThatIsDown) {
+  const auto nodes = nlohmann::json::parse(R"([{"ID": "n1", "Status": {"State": "down"}},
+                                               {"ID": "n", "Status": {"State": "ready"}}])");
+  EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, ready_node_ids(nodes)), "2");
+  EXPECT_THAT(arguments_, testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace terrace::node
