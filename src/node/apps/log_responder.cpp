@@ -4,6 +4,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
+#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/swarm_logs.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
@@ -117,6 +118,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
     LogResponse own = co_await read_swarm_logs(docker_, query, ready_nodes);
     if (is_search(request)) select_lines(request, &own.lines);
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
+    if (own.error == kTooManyLines) own.error += ". Limit them with -since";
     if (!own.error.empty()) response.error = query.short_name + ": " + own.error;
   }
   if (!is_found)

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
+#include "node/apps/data/run_result.h"
+#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/swarm_logs.h"
 #include "support/scripted_network.h"
 
@@ -67,6 +69,47 @@ TEST_F(SwarmLogs, DoesNotWaitForANodeThatIsDown) {
                                                {"ID": "n", "Status": {"State": "ready"}}])");
   EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, ready_node_ids(nodes)), "2");
   EXPECT_THAT(arguments_, testing::IsEmpty());
+}
+
+class RunResults : public SwarmLogs {
+ protected:
+  // Docker has the run's log after `delay`.
+  Result<StepResult> fetch(DataStep::Kind kind, RunState state, Duration delay) {
+    VirtualClock clock;
+    VirtualWaiter waiter(clock);
+    Loop loop(clock, &waiter);
+    test::ScriptedNetwork network;
+    network.otherwise([&](const HttpRequest& request) {
+      if (request.url.find("/logs") != std::string::npos) ++log_requests_;
+      const std::string result = "2026-12-31T17:49:40Z a=b result snapshot=0123abcd kib=1 since=0 pause=0\n";
+      request.on_body(clock.monotonic() < delay ? frame(3, "node n1 is not available\n") : frame(1, result));
+      return HttpResult(HttpResponse{200, {}, {}});
+    });
+    DockerEngine docker(network, *this, "docker.sock");
+    DataStep step{};
+    step.kind = kind;
+    records::Run run;
+    run.state = state;
+    return loop.run(fetch_run_result(loop, docker, step, run, [] { return std::set<std::string>(); }));
+  }
+
+  int log_requests_ = 0;
+};
+
+TEST_F(RunResults, ALogMayComeAMinuteLate) {
+  for (int seconds = 0; seconds <= 90; ++seconds) {
+    const Result<StepResult> result = fetch(DataStep::kSave, RunState::kSucceeded, std::chrono::seconds(seconds));
+    ASSERT_EQ(result.ok(), seconds <= 60) << seconds;
+    EXPECT_THAT(result.ok() ? result->snapshot : result.error().message,
+                testing::HasSubstr(result.ok() ? "0123abcd" : "node n1"));
+  }
+}
+
+TEST_F(RunResults, OnlyAResultIsWaitedFor) {
+  EXPECT_TRUE(fetch(DataStep::kPull, RunState::kSucceeded, std::chrono::hours(1)).ok());
+  EXPECT_EQ(log_requests_, 0);
+  EXPECT_FALSE(fetch(DataStep::kSave, RunState::kFailed, std::chrono::hours(1)).ok());
+  EXPECT_EQ(log_requests_, 1);
 }
 
 }  // namespace

@@ -76,7 +76,6 @@ class DataKeeper final : public DataRuns {
   Task<Result<StepResult>> prepare(std::string app, std::string bucket);
   Task<Result<StepResult>> record(AppBackup backup, std::string bucket);
   Task<Result<StepResult>> expire(std::string app, std::set<std::string> ids, std::string bucket);
-  Task<Result<StepResult>> read_output(DataStep step, Run run);
 
   Parts parts_;
   CachedRecord<DataBook> book_{parts_.store, kDataBook};

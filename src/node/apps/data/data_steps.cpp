@@ -8,8 +8,9 @@
 #include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/run_result.h"
 #include "node/apps/deploy/deployment.h"
-#include "node/apps/tasks/swarm_logs.h"
+#include "node/apps/tasks/placement.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -19,9 +20,6 @@ namespace {
 using StepProgress = Result<std::optional<StepResult>>;
 
 constexpr int64_t kStepWaitSeconds = 1500;  // longer than a deploy and its rollback
-constexpr size_t kRunOutputBytes = 1U << 20U;
-constexpr Duration kRunOutputTimeout = std::chrono::minutes(1);  // for a node to find a new manager
-constexpr Duration kRunOutputPause = std::chrono::seconds(2);
 
 StepProgress done_if(bool is_done) {
   return is_done ? std::optional(StepResult()) : std::nullopt;
@@ -100,19 +98,6 @@ Task<Result<StepResult>> DataKeeper::expire(std::string app, std::set<std::strin
   co_return StepResult();
 }
 
-Task<Result<StepResult>> DataKeeper::read_output(DataStep step, Run run) {
-  const LogQuery query{.service = run.name(), .tail = 200, .max_bytes = kRunOutputBytes};
-  const Duration deadline = parts_.loop.clock().monotonic() + kRunOutputTimeout;
-  while (true) {
-    const std::set<std::string> ready_nodes = ready_node_ids(parts_.observed.docker().nodes);
-    const LogResponse output = co_await read_swarm_logs(parts_.docker, query, ready_nodes);
-    Result<StepResult> result = read_run_output(step, run, output.lines);
-    if (result.ok() || run.state != RunState::kSucceeded || output.error.empty()) co_return result;
-    if (parts_.loop.clock().monotonic() >= deadline) co_return Failure{result.error().message + ": " + output.error};
-    co_await parts_.loop.sleep(kRunOutputPause);
-  }
-}
-
 DataKeeper::Progress DataKeeper::follow_run(const DataJob& job) {
   const Run* run = booked_run(job);
   if (run == nullptr || run->is_active()) {
@@ -126,7 +111,8 @@ DataKeeper::Progress DataKeeper::follow_run(const DataJob& job) {
   if (run->state == RunState::kLost || is_killed || (!run->exit_code && !run->instance.empty()))
     return fail_with(Error::kInterrupted, run->why);
   if (!run->exit_code) return Failure{run->why};
-  return in_background(job, [&] { return read_output(job.step(), *run); });
+  const ReadyNodes ready = [this] { return ready_node_ids(parts_.observed.docker().nodes); };
+  return in_background(job, [&] { return fetch_run_result(parts_.loop, parts_.docker, job.step(), *run, ready); });
 }
 
 DataKeeper::Progress DataKeeper::hold(DataJob& job, bool is_deploying) const {

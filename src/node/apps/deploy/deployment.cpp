@@ -74,13 +74,11 @@ void mark_restarts(Composition& composition, const Restarts& restarts) {
 
 // Returns whether a task of a removed service still has one of the volumes open.
 bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
-  std::set<std::string> ids;  // of the services, and of the nodes that report their tasks
-  for (const Json& service : docker.services) ids.insert(text_at(service, "ID"));
-  for (const Json& node : docker.nodes) {
-    if (is_up(node)) ids.insert(text_at(node, "ID"));
-  }
+  std::set<std::string> services;
+  for (const Json& service : docker.services) services.insert(text_at(service, "ID"));
+  const std::set<std::string> nodes = ready_node_ids(docker.nodes);  // only these report their tasks
   return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
-    return !ids.contains(text_at(task, "ServiceID")) && ids.contains(text_at(task, "NodeID")) &&
+    return !services.contains(text_at(task, "ServiceID")) && nodes.contains(text_at(task, "NodeID")) &&
            task_state(task) == "running" && overlap(data_mounts(object_at(task, "Spec")), volumes);
   });
 }

@@ -94,6 +94,14 @@ bool is_up(const nlohmann::json& node) {
   return text_at(object_at(node, "Status"), "State") == "ready";
 }
 
+std::set<std::string> ready_node_ids(const Json& nodes) {
+  std::set<std::string> ids;
+  for (const Json& node : nodes) {
+    if (is_up(node)) ids.insert(text_at(node, "ID"));
+  }
+  return ids;
+}
+
 bool is_schedulable(const Json& node) {
   return text_at(object_at(node, "Spec"), "Availability") == "active" && is_up(node);
 }

@@ -22,6 +22,8 @@ void force_update(nlohmann::json& spec);
 
 // Returns whether the swarm has a recent heartbeat of the node.
 bool is_up(const nlohmann::json& node);
+// Returns the IDs of the ready nodes in a response to GET /nodes.
+std::set<std::string> ready_node_ids(const nlohmann::json& nodes);
 // Returns whether the node is active and ready.
 bool is_schedulable(const nlohmann::json& node);
 

@@ -6,9 +6,7 @@
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
-#include "base/json_fields.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/tasks/placement.h"
 
 namespace terrace::node {
 
@@ -44,20 +42,12 @@ void add_followed_lines(const LogQuery& query, const std::string& output, std::v
 
 }  // namespace
 
-std::set<std::string> ready_node_ids(const nlohmann::json& nodes) {
-  std::set<std::string> ids;
-  for (const nlohmann::json& node : nodes) {
-    if (is_up(node)) ids.insert(text_at(node, "ID"));
-  }
-  return ids;
-}
-
 Task<LogResponse> read_swarm_logs(DockerEngine& docker, LogQuery query, std::set<std::string> ready_nodes) {
   const std::string path = logs_path(query);
   const Result<std::string, DockerError> read = co_await docker.read(path, query.max_bytes);
   if (!read.ok()) co_return LogResponse{{}, read.error().message};
   LogResponse response = log_lines(*read, query.short_name, query.task_names);
-  if (read->size() >= query.max_bytes) response.error = "it has too many lines. Limit them with -since";
+  if (read->size() >= query.max_bytes) response.error = kTooManyLines;
   const auto is_missing = [&](const std::string& node) {
     return response.error.find(fmt::format("node {} is not available", node)) != std::string::npos;
   };

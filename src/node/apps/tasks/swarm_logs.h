@@ -10,6 +10,8 @@
 
 namespace terrace::node {
 
+inline constexpr const char* kTooManyLines = "it has too many lines";  // the error for a log over `max_bytes`
+
 struct LogQuery {
   std::string service;                                 // its ID or name
   std::string task = {};                               // an ID; empty for all tasks
@@ -19,9 +21,6 @@ struct LogQuery {
   std::string short_name = {};                         // for the lines of tasks that have no name
   std::map<std::string, std::string> task_names = {};  // by ID
 };
-
-// Returns the IDs of the ready nodes in a response to GET /nodes.
-std::set<std::string> ready_node_ids(const nlohmann::json& nodes);
 
 // Docker can call a ready node "not available" for good, and still deliver its lines to a reader who follows. If that
 // is one of `ready_nodes`, this follows for two seconds. Docker's error stays, because lines may still be missing.

@@ -1,0 +1,31 @@
+#include "node/apps/data/run_result.h"
+
+#include "node/apps/tasks/swarm_logs.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr size_t kRunOutputBytes = 1U << 20U;
+constexpr Duration kRunOutputTimeout = std::chrono::minutes(1);  // for a node to find a new manager
+constexpr Duration kRunOutputPause = std::chrono::seconds(2);
+
+}  // namespace
+
+Task<Result<StepResult>> fetch_run_result(Loop& loop, DockerEngine& docker, DataStep step, Run run,
+                                          ReadyNodes ready_nodes) {
+  Result<StepResult> result = read_run_output(step, run, {});
+  if (result.ok()) co_return result;  // this step prints no result
+  const LogQuery query{.service = run.name(), .tail = 200, .max_bytes = kRunOutputBytes};
+  const Duration deadline = loop.clock().monotonic() + kRunOutputTimeout;
+  while (true) {
+    const std::set<std::string> ready = ready_nodes();
+    const LogResponse output = co_await read_swarm_logs(docker, query, ready);
+    result = read_run_output(step, run, output.lines);
+    if (result.ok() || run.state != RunState::kSucceeded || output.error.empty()) co_return result;
+    if (loop.clock().monotonic() >= deadline) co_return Failure{result.error().message + ": " + output.error};
+    co_await loop.sleep(kRunOutputPause);
+  }
+}
+
+}  // namespace terrace::node
