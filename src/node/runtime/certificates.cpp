@@ -158,8 +158,15 @@ std::optional<pki::Certificate> NodeCertificate::current() const {
   const Result<std::string, FileError> certificate_text = files_.read(paths_.certificate);
   const Result<std::string, FileError> key_text = files_.read(paths_.key);
   if (!certificate_text.ok() || !key_text.ok() || !files_.exists(paths_.ca)) return std::nullopt;
-  Result<pki::Certificate> certificate = pki::read_certificate(*certificate_text);
-  const Result<pki::PrivateKey> key = pki::read_key(*key_text);
+  if (*certificate_text != parsed_.certificate_text || *key_text != parsed_.key_text)
+    parsed_ = {*certificate_text, *key_text, parse(*certificate_text, *key_text)};
+  return parsed_.certificate;
+}
+
+std::optional<pki::Certificate> NodeCertificate::parse(const std::string& certificate_text,
+                                                       const std::string& key_text) const {
+  Result<pki::Certificate> certificate = pki::read_certificate(certificate_text);
+  const Result<pki::PrivateKey> key = pki::read_key(key_text);
   if (!certificate.ok() || !key.ok() || !(key->public_key() == certificate->public_key)) return std::nullopt;
   const bool mine = certificate->subject.common_name == holder_.instance && certificate->names.ips == holder_.addresses;
   if (!mine) return std::nullopt;

@@ -81,7 +81,14 @@ class NodeCertificate {
   const Holder& holder() const { return holder_; }
 
  private:
+  struct ParsedFiles {
+    std::string certificate_text;
+    std::string key_text;
+    std::optional<pki::Certificate> certificate;
+  };
+
   std::optional<pki::Certificate> current() const;
+  std::optional<pki::Certificate> parse(const std::string& certificate_text, const std::string& key_text) const;
   std::string known_bundle() const;
 
   FileSystem& files_;
@@ -91,6 +98,7 @@ class NodeCertificate {
   std::string folder_;
   std::string bundle_;  // the file of the CA's bundle, of which ca.pem is what is trusted
   Holder holder_;
+  mutable ParsedFiles parsed_;  // each health check reads the files, and parsing them is slow
 };
 
 }  // namespace terrace::node

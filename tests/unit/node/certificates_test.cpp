@@ -106,6 +106,17 @@ TEST_F(Certificates, AnotherCaAnotherNameOrAnotherAddressAsksForANewOne) {
   EXPECT_TRUE(NodeCertificate(files_, clock_, random_, "/tls", {"i-1", {"10.10.1.6", "127.0.0.1"}}).due(&ca));
 }
 
+TEST_F(Certificates, ADamagedFileIsNoticedAtOnce) {
+  give(node_, authority());
+  for (const std::string& path : {node_.paths().certificate, node_.paths().key}) {
+    const std::string whole = files_.text(path);
+    for (const size_t size : {whole.size(), whole.size() / 2, whole.size(), size_t{0}, whole.size()}) {
+      ASSERT_TRUE(files_.write_atomic(path, whole.substr(0, size), 0600).ok());
+      EXPECT_EQ(node_.valid(), size == whole.size()) << path << " " << size;
+    }
+  }
+}
+
 TEST_F(Certificates, TheKeyIsMadeOnceAndIsForItsOwnerAlone) {
   const std::string first = node_.key()->pem();
   EXPECT_EQ(node_.key()->pem(), first);
