@@ -1,6 +1,7 @@
 #include "base/encoding.h"
 
 #include <algorithm>
+#include <array>
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -26,14 +27,15 @@ int hex_value(char c) {
   return -1;
 }
 
-int base64_value(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  if (c == '+' || c == '-') return 62;
-  if (c == '/' || c == '_') return 63;
-  return -1;
-}
+// The value of each digit of both alphabets, and -1 for all other bytes.
+constexpr std::array<int, 256> kBase64Values = [] {
+  std::array<int, 256> values{};
+  values.fill(-1);
+  for (int value = 0; value < 64; ++value) values[static_cast<unsigned char>(kBase64[value])] = value;
+  values['-'] = values['+'];
+  values['_'] = values['/'];
+  return values;
+}();
 
 std::string digest(const EVP_MD* kind, std::string_view bytes) {
   std::string out(static_cast<std::size_t>(EVP_MD_get_size(kind)), '\0');
@@ -79,17 +81,12 @@ std::string percent_decode(std::string_view text) {
 }
 
 std::string base64_encode(std::string_view bytes) {
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-    uint32_t group = 0;
-    for (std::size_t j = 0; j < 3; ++j) {
-      group = group << 8 | (j < count ? static_cast<unsigned char>(bytes[i + j]) : 0u);
-    }
-    for (std::size_t j = 0; j < 4; ++j) {
-      out += j <= count ? kBase64[group >> (18 - 6 * j) & 63] : '=';
-    }
+  constexpr std::size_t kBlock = 3 << 14;  // OpenSSL counts in int
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  for (std::size_t at = 0; at < bytes.size(); at += kBlock) {
+    EVP_EncodeBlock(reinterpret_cast<unsigned char*>(&out[at / 3 * 4]),
+                    reinterpret_cast<const unsigned char*>(&bytes[at]),
+                    static_cast<int>(std::min(kBlock, bytes.size() - at)));
   }
   return out;
 }
@@ -101,13 +98,13 @@ std::optional<std::string> base64_decode(std::string_view text) {
   int count = 0;
   bool ended = false;
   for (char c : text) {
-    if (c == '\n' || c == '\r' || c == ' ' || c == '\t') continue;
-    if (c == '=') {
-      ended = true;
+    const int value = kBase64Values[static_cast<unsigned char>(c)];
+    if (value < 0) {
+      if (c != '=' && c != '\n' && c != '\r' && c != ' ' && c != '\t') return std::nullopt;
+      ended = ended || c == '=';
       continue;
     }
-    int value = base64_value(c);
-    if (value < 0 || ended) return std::nullopt;
+    if (ended) return std::nullopt;
     group = group << 6 | static_cast<uint32_t>(value);
     if (++count == 4) {
       for (int shift = 16; shift >= 0; shift -= 8) out += static_cast<char>(group >> shift);

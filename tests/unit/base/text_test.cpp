@@ -25,6 +25,15 @@ TEST(Base64, StrictlyIsOnlyWhatIsWritten) {
     EXPECT_EQ(base64_decode_strictly(wrong), std::nullopt) << wrong;
 }
 
+TEST(Base64, KeepsEveryByteAroundTheEndOfABlock) {
+  for (size_t size = 49'148; size < 49'157; ++size) {
+    std::string bytes;
+    while (bytes.size() < size) bytes += static_cast<char>(bytes.size());
+    EXPECT_TRUE(base64_decode_strictly(base64_encode(bytes)) == bytes) << size;
+    EXPECT_TRUE(base64_decode(base64_url(bytes)) == bytes) << size;
+  }
+}
+
 TEST(Durations, ThatAreMalformedOrTooLongAreRefused) {
   EXPECT_EQ(*parse_duration("1h1.5s"), std::chrono::milliseconds(3'601'500));
   for (const char* wrong : {"", "5", "1.2.3s", "1d", "9999999999h"}) EXPECT_FALSE(parse_duration(wrong).ok()) << wrong;
