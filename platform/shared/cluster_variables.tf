@@ -63,11 +63,12 @@ variable "tags" {
     error_message = "tags must not have keys that begin with \"aws:\", or that differ only in case from terrace's own tags Cluster and Stack."
   }
 
+  # The lengths have patterns of their own, because a counted \p{L} is slow to compile.
   validation {
     condition = alltrue([
       for name, value in coalesce(var.tags, {}) :
-      can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{1,128}$", name)) &&
-      can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]{0,256}$", value))
+      can(regex("^[\\p{L}\\p{Z}\\p{N}_.:/=+@-]*$", "${name}=${value}")) &&
+      can(regex("^.{1,128}$", name)) && can(regex("^.{0,256}$", value))
     ])
     error_message = "tags must have keys of 1 to 128 characters and values of at most 256. Both may contain only letters, digits, spaces and _ . : / = + - @."
   }

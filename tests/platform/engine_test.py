@@ -182,6 +182,11 @@ class RefusedValuesTest(Folder):
                 with self.subTest(name=name, value=value):
                     self.assert_refused(stack, message, **{name: value})
 
+    def test_the_lengths_of_tags_count_characters(self):
+        self.assert_taken("vpc", tags='{ "%s" = "%s", a = "" }' % ("ü" * 128, "ü" * 256))
+        for tag in (("", "y"), ("ü" * 129, "y"), ("a", "ü" * 257)):
+            self.assert_refused("vpc", "keys of 1 to 128 characters", tags='{ "%s" = "%s" }' % tag)
+
     def test_ssh_from_everywhere(self):
         self.assert_refused("worker", "host bits set. Use 203.0.113.0/24, 10.0.0.1/32", allow_ssh_cidr='["203.0.113.7/24", "10.0.0.1/32"]')
         self.assert_refused("worker", "host bits set. Use 10.0.0.0/32.", allow_ssh_cidr='["10.0.0.0/1"]')
