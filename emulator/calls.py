@@ -98,8 +98,7 @@ def rest_operation(service, method, path):
     path, _, query = path.partition("?")
     words = {each.removesuffix("=") for each in query.split("&")}
     for verb, pattern, needed, name in rest_operations(service):
-        match = re.fullmatch(pattern, path.rstrip("/"))
-        if verb == method and match and needed <= words:
+        if verb == method and needed <= words and (match := re.fullmatch(pattern, path.rstrip("/"))):
             return name, match.groupdict()
     return "", {}
 

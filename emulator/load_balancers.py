@@ -24,6 +24,7 @@ from .lab_certificates import Authority
 from .patching import around
 
 SLOTS = 64
+UNUSED_SLOTS = {f"slot{number + 1}": {"status": "MAINT", "scur": "0"} for number in range(SLOTS)}
 SYNC_INTERVAL = 0.5
 METRICS_INTERVAL = 60
 COMMON = """\
@@ -140,8 +141,8 @@ class Balancer:
     def sync(self, region: str, balancer: Any, group: Any) -> None:
         if (configuration := self.configuration_of(region, balancer, group)) != self.configuration:
             self.start(configuration)
-        rows = csv.DictReader(self.command("show stat targets 4 -1").removeprefix("# ").splitlines())
-        servers = {row["svname"]: row for row in rows}
+        rows = csv.DictReader(self.command("show stat targets 4 -1 no-maint").removeprefix("# ").splitlines())
+        servers = UNUSED_SLOTS | {row["svname"]: row for row in rows}
         self.healthy = {each for each, slot in self.slots.items() if servers[slot]["status"].startswith("UP")}
         self.checked |= self.healthy
         delay = float(group.attributes["deregistration_delay.timeout_seconds"])

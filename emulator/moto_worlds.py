@@ -6,7 +6,6 @@ owner, a process."""
 import argparse
 import collections
 import copy
-import io
 import json
 import os
 import pathlib
@@ -19,20 +18,16 @@ from moto import backends
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
-from werkzeug.serving import ThreadedWSGIServer, WSGIRequestHandler
+from werkzeug.serving import ThreadedWSGIServer
 
 from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
 from .account import Account
+from .connections import Handler
 from .controls import Controls
 from .request import Request
 from .tuning import REGION
 
 CALLS_KEPT = 200_000
-
-
-class Handler(WSGIRequestHandler):
-    def log_request(self, *_):
-        pass
 
 
 class World(ThreadedWSGIServer):
@@ -49,8 +44,6 @@ class World(ThreadedWSGIServer):
 
     def answer(self, environ, start_response):
         begun = time.time()
-        if not environ.get("wsgi.input_terminated"):
-            environ["wsgi.input"] = io.BytesIO(environ["wsgi.input"].read(int(environ.get("CONTENT_LENGTH") or 0)))
         request, read = request_of(environ), time.time()
         with self.one:
             waited = time.time() - read
@@ -172,6 +165,7 @@ def main():
     tuning.cache_lookups()
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
+    tuning.cache_attribute_names()
     keep_policies()
     moto_more.add_placement_groups()
     connect_endpoints.install()

@@ -4,8 +4,9 @@ import functools
 import gc
 from typing import Any
 
+import botocore.utils
 from moto import backends
-from moto.core import errors, responses, utils
+from moto.core import errors, responses, serialize, utils
 from moto.ec2.models.core import TaggedEC2Resource
 from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
 from moto.moto_server import werkzeug_app
@@ -13,6 +14,7 @@ from moto.s3.models import FakeKey
 from werkzeug.test import Client
 
 from .calls import rest_operations
+from .patching import around
 
 REGION = "us-west-2"
 # One request for each service that most tests use, by its signing name. A service's first response takes up to a
@@ -47,7 +49,7 @@ OTHER_REQUESTS = {
 
 
 def cache_lookups() -> None:
-    """Caches the tables that moto builds again for each request, error or service."""
+    """Caches what moto computes again for each request, error or service."""
     modules = frozenset(backends.list_of_moto_modules())
     backends.list_of_moto_modules = lambda: modules
     responses.method_names_from_class = functools.cache(responses.method_names_from_class)
@@ -55,6 +57,9 @@ def cache_lookups() -> None:
     errors.ErrorLookupFactory = lambda: factory
     services = {name.replace("-", ""): name for name in utils.Session().get_available_services()}
     utils.service_name_from_moto_package_name = lambda package: services.get(package, package)
+    dispatcher = werkzeug_app.DomainDispatcherApplication
+    dispatcher.get_backend_for_host = functools.cache(dispatcher.get_backend_for_host)
+    botocore.utils.parse_timestamp = functools.lru_cache(10_000)(botocore.utils.parse_timestamp)
 
 
 def list_versions_without_copies() -> None:
@@ -73,6 +78,21 @@ def find_tags_by_id() -> None:
         return [owner | {"key": key, "value": value} for key, value in tags.items()]
 
     TaggedEC2Resource.get_tags = get_tags
+
+
+def cache_attribute_names() -> None:
+    """For each member of each object in a response, moto derives the names that its attribute may have."""
+    known: dict[tuple[Any, ...], tuple[str, ...]] = {}
+
+    @around(serialize.XFormedAttributePicker, "get_possible_keys")
+    def get_possible_keys(original: Any, picker: Any, context: Any) -> tuple[str, ...]:
+        structure = getattr(context.shape, "parent", None)
+        if structure is None:
+            return tuple(original(picker, context))
+        member = type(context.obj), context.service_model, structure.name, context.key
+        if member not in known:
+            known[member] = tuple(dict.fromkeys(original(picker, context)))
+        return known[member]
 
 
 def create_application(service: str) -> Any:

@@ -195,6 +195,11 @@ class Proxy:
             protocol_version = "HTTP/1.1"
             disable_nagle_algorithm = True  # else each body waits 40 ms behind its headers
 
+            def handle(self):
+                self.upstream = http.client.HTTPConnection(target.hostname, target.port, timeout=60)
+                with contextlib.closing(self.upstream):
+                    super().handle()
+
             def forward(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 request = Request(self.command, self.path, self.headers, body)
@@ -203,17 +208,15 @@ class Proxy:
                     index = len(proxy.requests)
                 answer = proxy.before(index, request) if proxy.before else None
                 if answer is None:
-                    connection = http.client.HTTPConnection(target.hostname, target.port, timeout=60)
                     headers = {k: v for k, v in self.headers.items() if k.lower() not in ("connection", "content-length")}
-                    connection.request(self.command, self.path, request.body, headers)
-                    response = connection.getresponse()
+                    self.upstream.request(self.command, self.path, request.body, headers)
+                    response = self.upstream.getresponse()
                     status, content = response.status, response.read()
                     if proxy.rewrite and status < 400:
                         content = proxy.rewrite(request, content)
                     kept = [(k, v) for k, v in response.getheaders()
                             if k.lower() not in ("content-length", "transfer-encoding", "connection", "date", "server")]
                     length = response.getheader("Content-Length") if self.command == "HEAD" else str(len(content))
-                    connection.close()
                 else:
                     status, content = answer
                     kept, length = [("x-amzn-RequestId", "from-the-proxy")], str(len(content))
