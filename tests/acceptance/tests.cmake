@@ -48,7 +48,8 @@ function(acceptance_test test)
   elseif(name IN_LIST first_tests)
     set_tests_properties(acceptance/${test} PROPERTIES COST 400)
   endif()
-  set_tests_properties(acceptance/${test} PROPERTIES
+  # With the developer's SSL_CERT_DIR, each of the thousands of commands would read that folder.
+  set_tests_properties(acceptance/${test} PROPERTIES ENVIRONMENT_MODIFICATION SSL_CERT_DIR=unset:
     ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
 endfunction()
 

@@ -1,6 +1,7 @@
 """The cluster's certificates: judged by the openssl program and by real TLS handshakes, published in the emulated SSM, made by
 an operator at a terminal, two operators at once, and runs that are killed."""
 import base64
+import functools
 import json
 import os
 import pathlib
@@ -22,11 +23,18 @@ NAMES = ["rootCA", "etcd-ca", "etcd-server", "etcd-peer", "etcd-client", "site"]
 PARAMETER = "/harbor/etcd/ca"
 
 
-def openssl(*arguments, directory, expect=0):
-    done = subprocess.run(["openssl", *arguments], cwd=directory, capture_output=True, text=True, env=dict(os.environ, P=PASSPHRASE))
+def openssl(*arguments, directory=None, expect=0, given=None):
+    done = subprocess.run(["openssl", *arguments], cwd=directory, input=given, capture_output=True, text=True,
+                          env=dict(os.environ, P=PASSPHRASE))
     if done.returncode != expect:
         raise AssertionError(f"openssl {' '.join(arguments)}: {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout
+
+
+@functools.cache
+def public_key(pem):
+    """Decrypting a key is slow on purpose, and many runs leave the same key."""
+    return openssl("pkey", "-passin", "env:P", "-pubout", given=pem)
 
 
 def handshake(directory, server, server_name, client=None):
@@ -116,7 +124,7 @@ class CertsTest(unittest.TestCase):
             openssl("verify", "-x509_strict", "-CAfile", "certs/rootCA.pem", "-untrusted", "certs/etcd-ca.pem", f"certs/{name}.pem",
                     directory=self.directory)
         for name in NAMES:
-            key = openssl("pkey", "-in", f"certs/{name}-key.pem", "-passin", "env:P", "-pubout", directory=self.directory)
+            key = public_key((self.certs / f"{name}-key.pem").read_text())
             self.assertEqual(key, openssl("x509", "-in", f"certs/{name}.pem", "-pubkey", "-noout", directory=self.directory))
             self.assertEqual(stat.S_IMODE((self.certs / f"{name}-key.pem").stat().st_mode), 0o600)
             self.assertEqual("ENCRYPTED" in (self.certs / f"{name}-key.pem").read_text(), name in ("rootCA", "etcd-ca"))
