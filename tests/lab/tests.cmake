@@ -10,7 +10,11 @@ set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDep
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
   Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate)
-# These emulate processors, and take three of ctest's slots.
+# These start last, so that no long case runs alone at the end.
+set(short_classes DebiansVersions Settings Installed Rolling)
+# A lab takes two of ctest's slots. These are mostly idle, and take one.
+set(idle_classes Silence KeepingData BadUpdate)
+# These emulate processors, and take six.
 set(qemu_classes Machines SharedVolumes)
 
 set(lab_environment "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
@@ -21,15 +25,20 @@ foreach(script ${scripts})
   foreach(case ${cases})
     string(REGEX REPLACE "\\..*" "" class ${case})
     add_test(NAME lab/${case} COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python -B ${script} ${case})
-    set_tests_properties(lab/${case} PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77
+    set_tests_properties(lab/${case} PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 100
       ENVIRONMENT "${lab_environment}")
     if(class IN_LIST ci_classes)
       set_tests_properties(lab/${case} PROPERTIES LABELS ci)
     endif()
     if(class IN_LIST long_classes)
       set_tests_properties(lab/${case} PROPERTIES COST 10000)
+    elseif(class IN_LIST short_classes)
+      set_tests_properties(lab/${case} PROPERTIES COST 1)
+    endif()
+    if(class IN_LIST idle_classes)
+      set_tests_properties(lab/${case} PROPERTIES PROCESSORS 1)
     elseif(class IN_LIST qemu_classes)
-      set_tests_properties(lab/${case} PROPERTIES PROCESSORS 3)
+      set_tests_properties(lab/${case} PROPERTIES PROCESSORS 6)
     endif()
   endforeach()
 endforeach()
@@ -37,5 +46,5 @@ endforeach()
 # One seed of the drill: a broken and two good deploys, lost gossip, a frozen manager and a terminated node.
 add_test(NAME lab/Drill COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python -B ${PROJECT_SOURCE_DIR}/tests/drill/drill.py
   6 -seed 1025)
-set_tests_properties(lab/Drill PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77 LABELS ci COST 10000
+set_tests_properties(lab/Drill PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77 LABELS ci PROCESSORS 2 COST 10000
   ENVIRONMENT "${lab_environment}")
