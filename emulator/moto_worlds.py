@@ -166,6 +166,7 @@ def main():
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
     tuning.cache_attribute_names()
+    tuning.cache_xml()
     keep_policies()
     moto_more.add_placement_groups()
     connect_endpoints.install()

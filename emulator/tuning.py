@@ -2,6 +2,7 @@
 
 import functools
 import gc
+import json
 from typing import Any
 
 import botocore.utils
@@ -17,6 +18,7 @@ from .calls import rest_operations
 from .patching import around
 
 REGION = "us-west-2"
+CACHED_DOCUMENTS = 1000
 # One request for each service that most tests use, by its signing name. A service's first response takes up to a
 # second, so these are sent before the first fork.
 FIRST_REQUESTS = {
@@ -93,6 +95,20 @@ def cache_attribute_names() -> None:
         if member not in known:
             known[member] = tuple(dict.fromkeys(original(picker, context)))
         return known[member]
+
+
+def cache_xml() -> None:
+    """Polls and plans get the same responses again and again, and writing XML is much slower than writing JSON."""
+    known: dict[str, str] = {}
+
+    @around(serialize.xmltodict, "unparse")
+    def unparse(original: Any, document: Any, **options: Any) -> str:
+        key = json.dumps([document, options], default=str)
+        if key not in known:
+            if len(known) >= CACHED_DOCUMENTS:
+                known.clear()
+            known[key] = original(document, **options)
+        return known[key]
 
 
 def create_application(service: str) -> Any:
