@@ -33,10 +33,13 @@ class ContainerImage(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="terrace-")))
+        if built := os.environ.get("TERRACE_TEST_PACKAGES"):  # `check all` has just built them
+            shutil.copytree(built, cls.folder, dirs_exist_ok=True)
+        else:
+            build = pathlib.Path(os.environ["TERRACE"]).parent
+            subprocess.run([world.ROOT / "tools/package", build, cls.folder], check=True)
+            subprocess.run([world.ROOT / "tools/package-image", *cls.folder.glob("*.deb")], check=True)
         cls.folder.chmod(0o755)
-        build = pathlib.Path(os.environ["TERRACE"]).parent
-        subprocess.run([world.ROOT / "tools/package", build, cls.folder], check=True)
-        subprocess.run([world.ROOT / "tools/package-image", *cls.folder.glob("*.deb")], check=True)
         log = cls.enterClassContext((cls.folder / "docker.log").open("w"))
         command = ["unshare", "--mount", "sh", "-c", DOCKERD, "sh", cls.folder, str(DOCKER_GROUP)]
         daemon = subprocess.Popen(command, stdout=log, stderr=log)
