@@ -18,6 +18,7 @@ from moto.route53.responses import Route53
 from moto.s3.responses import S3Response
 from moto.utilities.utils import md5_hash
 
+from .connections import response_of
 from .patching import around
 
 
@@ -122,13 +123,13 @@ def with_other_protocols(strict):
             "REQUEST_URI": "/",
             "HTTP_X_AMZ_TARGET": f"GraniteServiceVersion20100801.{operation.name}",
         }
-        statuses, content = [], bytearray()
-        body_of_moto = b"".join(strict.moto(environ, lambda status, *_: statuses.append(status)))
-        if statuses[0].startswith("2") and operation.output_shape:
+        status, _, body_of_moto = response_of(strict.moto, environ)
+        content = bytearray()
+        if status.startswith("2") and operation.output_shape:
             botocore.serialize.RpcV2CBORSerializer()._serialize_data_item(
                 content, json.loads(body_of_moto), operation.output_shape
             )
-        start_response(statuses[0], [("Content-Type", "application/cbor"), ("Smithy-Protocol", "rpc-v2-cbor")])
+        start_response(status, [("Content-Type", "application/cbor"), ("Smithy-Protocol", "rpc-v2-cbor")])
         return [bytes(content)]
 
     return answer

@@ -13,6 +13,7 @@ from moto.core.utils import get_service_model
 
 from . import strict_models, strict_policies, strict_rules, strict_times, trust_policies
 from .calls import Call
+from .connections import response_of
 from .late_answers import LateAnswers
 
 # These operations store 10.20.0.1/16 as 10.20.0.0/16. "We modify the specified CIDR block to its canonical form",
@@ -105,17 +106,12 @@ class Strict:
         if call.service == "ec2" and call.operation in CANONICAL and canonical(call.asked):
             request.body = call.encode(call.asked)
             environ = {**environ, "wsgi.input": io.BytesIO(request.body), "CONTENT_LENGTH": str(len(request.body))}
-        begun = []
-        content = b"".join(self.moto(environ, lambda status, headers, *_: begun.extend((status, headers))))
-        status, headers = begun
+        status, headers, content = response_of(self.moto, environ)
         if status.startswith("2"):
-            as_moto = content
             if self.times.second:
                 content = self.times.answer(call, content)
             if self.late.enabled:
                 content = self.late.answer(call, content)
-            if content is not as_moto:
-                headers = [(name, value) for name, value in headers if name.lower() != "content-length"]
         if token and status.startswith("2"):
             self.tokens[call.operation, token] = call.asked, (status, headers, content)
         return status, headers, content
