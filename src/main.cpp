@@ -56,7 +56,7 @@ int main(int argc, char** argv) {
   SystemRandom random;
   Loop loop(clock, nullptr);
   CurlOptions options;
-  options.cas = trusted_cas(files, environment.look_up());
+  options.load_cas = [&] { return trusted_cas(files, environment.look_up()); };
   options.user_agent = std::string("terrace/") + kVersion;
   CurlNetwork network(loop, std::move(options));
   loop.set_waiter(&network);

@@ -145,7 +145,7 @@ int main(int argc, char** argv) {
   Loop loop(clock, nullptr);
   aws::Environment environment = aws::process_environment();
   CurlOptions options;
-  options.cas = trusted_cas(files, [](const char* name) { return getenv(name); });
+  options.load_cas = [&files] { return trusted_cas(files, [](const char* name) { return getenv(name); }); };
   options.user_agent = "terraced";
   CurlNetwork network(loop, std::move(options));
   loop.set_waiter(&network);

@@ -167,6 +167,7 @@ bool worth_retrying(CURLcode code) {
 struct CurlNetwork::Impl {
   Loop& loop;
   CurlOptions options;
+  std::optional<TrustedCas> cas;
   CURLM* multi = nullptr;
   std::vector<CURL*> spare;  // handles for the next requests
   int wakeup_fd = -1;
@@ -221,7 +222,6 @@ struct CurlNetwork::Impl {
     curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_request);
     curl_easy_setopt(easy, CURLOPT_PREREQDATA, &transfer);
     if (!options.user_agent.empty()) curl_easy_setopt(easy, CURLOPT_USERAGENT, options.user_agent.c_str());
-    options.cas.apply_to(easy);
     if (!request.proxy.empty()) curl_easy_setopt(easy, CURLOPT_PROXY, request.proxy.c_str());
     if (!request.no_proxy.empty()) curl_easy_setopt(easy, CURLOPT_NOPROXY, request.no_proxy.c_str());
     if (!request.unix_socket.empty()) curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, request.unix_socket.c_str());
@@ -235,9 +235,15 @@ struct CurlNetwork::Impl {
       curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
       curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
     }
-    if (!request.use_proxy || own_socket || is_loopback(request.url)) {
+    const bool is_direct = !request.use_proxy || own_socket || is_loopback(request.url);
+    if (is_direct) {
       curl_easy_setopt(easy, CURLOPT_PROXY, "");
       curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+    }
+    // A proxy may speak TLS, too.
+    if (options.load_cas && (!plain || !is_direct)) {
+      if (!cas) cas = options.load_cas();
+      cas->apply_to(easy);
     }
     set_tls(easy, request.tls);
     if (!request.verify_peer) {

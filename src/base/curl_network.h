@@ -14,9 +14,9 @@
 namespace terrace {
 
 struct CurlOptions {
-  TrustedCas cas;
-  int max_connections_per_host = 64;  // more requests than that wait inside curl for a free connection
-  std::string user_agent;             // where a request names none itself
+  std::function<TrustedCas()> load_cas;  // called once, for the first request that may use TLS; empty for libcurl's
+  int max_connections_per_host = 64;     // more requests than that wait inside curl for a free connection
+  std::string user_agent;                // where a request names none itself
 };
 
 class CurlNetwork final : public Network, public Readiness, public Waiter {

@@ -128,6 +128,31 @@ TEST_F(CurlTest, SendsWhatItIsGivenAndNothingElse) {
   }
 }
 
+TEST_F(CurlTest, LoadsTheCasOnceAtTheFirstRequestThatMayUseTls) {
+  const std::string ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+  for (const bool through_proxy : {false, true}) {
+    TinyServer server({ok, ok, ok});
+    int loads = 0;
+    CurlOptions options;
+    options.load_cas = [&loads] {
+      ++loads;
+      return TrustedCas{};
+    };
+    CurlNetwork counted(loop, std::move(options));
+    loop.set_waiter(&counted);
+    HttpRequest request;
+    request.url = server.url();
+    EXPECT_TRUE(loop.run(counted.send(request)).ok());
+    EXPECT_EQ(loads, 0);
+    request.url = through_proxy ? "http://service.test/" : "https" + server.url().substr(4);
+    request.proxy = through_proxy ? server.url() : "";
+    request.connect_timeout = std::chrono::milliseconds(through_proxy ? 10000 : 50);  // the server has no TLS
+    for (int i = 0; i < 2; ++i) EXPECT_EQ(loop.run(counted.send(request)).ok(), through_proxy);
+    EXPECT_EQ(loads, 1);
+    loop.set_waiter(&network);
+  }
+}
+
 TEST_F(CurlTest, ConnectsToAUnixSocketWithoutAProxy) {
   TinyServer proxy({"HTTP/1.1 502 Bad Gateway\r\nConnection: close\r\n\r\n"});
   HttpRequest request;
