@@ -4,40 +4,17 @@
 
 #include <algorithm>
 #include <array>
-#include <functional>
 #include <map>
 #include <optional>
 
 #include "base/common_parts.h"
 #include "cli/terminal.h"
-#include "cli/views/line_diff.h"
+#include "cli/views/quoting.h"
 
 namespace terrace::cli {
 namespace {
 
 using Kind = Display::Kind;
-
-// One element, member or block with what becomes of it.
-struct Pair {
-  const Display* before = nullptr;
-  const Display* after = nullptr;
-  Change change = Change::kNone;
-};
-
-bool is_absent(const Display* value) {
-  return value == nullptr || value->kind == Kind::kNull;
-}
-
-Pair paired(const Display* before, const Display* after) {
-  return Pair{before, after, change_between(before, after)};
-}
-
-// A member of a free object: one that is not there differs from one that is null.
-Pair free_member(const Display* before, const Display* after) {
-  if (before == nullptr) return Pair{before, after, after == nullptr ? Change::kNone : Change::kCreate};
-  if (after == nullptr) return Pair{before, after, Change::kDelete};
-  return Pair{before, after, *before == *after ? Change::kNone : Change::kUpdate};
-}
 
 // Of an attribute that takes any type Terraform says that it forces a replacement only where it shows no values.
 bool tells_force(const Pair& pair) {
@@ -58,7 +35,7 @@ bool is_sequence(Kind kind) {
 }
 
 // The lines of a text without the blanks around it.
-std::vector<std::string_view> lines_of(std::string_view text) {
+std::vector<std::string_view> trimmed_lines(std::string_view text) {
   constexpr std::string_view kBlanks = " \t\n\v\f\r";
   text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
   text = text.substr(0, text.find_last_not_of(kBlanks) + 1);
@@ -70,80 +47,6 @@ std::vector<std::string_view> lines_of(std::string_view text) {
     begin = end + 1;
   }
   return lines;
-}
-
-// Lists of one length are compared index by index; others by their longest common subsequence, objects between two
-// common elements as changed objects.
-std::vector<Pair> list_pairs(const std::vector<Display>& before, const std::vector<Display>& after) {
-  std::vector<Pair> pairs;
-  if (before.size() == after.size()) {
-    for (size_t i = 0; i < before.size(); ++i) pairs.push_back(free_member(&before[i], &after[i]));
-    return pairs;
-  }
-  const auto is_object = [](const Display& value) {
-    return value.kind == Kind::kMap || value.kind == Kind::kObject || value.kind == Kind::kFreeObject;
-  };
-  auto matches = common_parts(before.size(), after.size(), [&](size_t i, size_t j) { return before[i] == after[j]; });
-  matches.emplace_back(before.size(), after.size());
-  size_t i = 0;
-  size_t j = 0;
-  for (const auto& [match_before, match_after] : matches) {
-    while (i < match_before) {
-      if (j < match_after && is_object(before[i]) && is_object(after[j])) {
-        pairs.push_back(free_member(&before[i++], &after[j++]));
-      } else {
-        pairs.push_back(free_member(&before[i++], nullptr));
-      }
-    }
-    while (j < match_after) pairs.push_back(free_member(nullptr, &after[j++]));
-    if (i < before.size() && j < after.size()) pairs.push_back(free_member(&before[i++], &after[j++]));
-  }
-  return pairs;
-}
-
-// What went or stayed in the order it had, then what is new.
-std::vector<Pair> set_pairs(const std::vector<const Display*>& before, const std::vector<const Display*>& after) {
-  const auto holds = [](const std::vector<const Display*>& set, const Display* value) {
-    return std::any_of(set.begin(), set.end(), [&](const Display* element) { return *element == *value; });
-  };
-  std::vector<Pair> pairs;
-  for (const Display* element : before) {
-    pairs.push_back(holds(after, element) ? Pair{element, element, Change::kNone}
-                                          : Pair{element, nullptr, Change::kDelete});
-  }
-  for (const Display* element : after) {
-    if (!holds(before, element)) pairs.push_back(Pair{nullptr, element, Change::kCreate});
-  }
-  return pairs;
-}
-
-std::vector<const Display*> pointers(const std::vector<Display>& values) {
-  std::vector<const Display*> result;
-  for (const Display& value : values) result.push_back(&value);
-  return result;
-}
-
-const std::vector<std::pair<std::string, Display>> kNoMembers;
-const std::vector<DisplayBlocks> kNoBlocks;
-
-// Calls visit(name, before or null, after or null) for each name of either, in order.
-template <typename Visit>
-void merge_members(const Display* before, const Display* after, const Visit& visit) {
-  const auto& left = before == nullptr ? kNoMembers : before->members;
-  const auto& right = after == nullptr ? kNoMembers : after->members;
-  for (size_t i = 0, j = 0; i < left.size() || j < right.size();) {
-    if (j == right.size() || (i < left.size() && left[i].first < right[j].first)) {
-      visit(left[i].first, &left[i].second, nullptr);
-      ++i;
-    } else if (i == left.size() || right[j].first < left[i].first) {
-      visit(right[j].first, nullptr, &right[j].second);
-      ++j;
-    } else {
-      visit(left[i].first, &left[i].second, &right[j].second);
-      ++i;
-      ++j;
-    }
-  }
 }
 
 // How a value is written besides what it is.
@@ -282,33 +185,6 @@ class Writer {
       out_ += '\n';
       hidden(left_out, "block", level);
     }
-  }
-
-  static std::vector<std::pair<std::string, Pair>> block_pairs(const DisplayBlocks* before,
-                                                               const DisplayBlocks* after) {
-    static const DisplayBlocks kNone;
-    const auto& left = (before == nullptr ? kNone : *before).blocks;
-    const auto& right = (after == nullptr ? kNone : *after).blocks;
-    const DisplayNesting nesting = (after == nullptr ? *before : *after).nesting;
-    std::vector<std::pair<std::string, Pair>> pairs;
-    if (nesting == DisplayNesting::kSet) {
-      std::vector<const Display*> old_blocks;
-      std::vector<const Display*> new_blocks;
-      for (const auto& [key, block] : left) old_blocks.push_back(&block);
-      for (const auto& [key, block] : right) new_blocks.push_back(&block);
-      for (const Pair& pair : set_pairs(old_blocks, new_blocks)) pairs.emplace_back("", pair);
-    } else if (nesting == DisplayNesting::kMap) {
-      std::map<std::string, Pair> by_key;
-      for (const auto& [key, block] : left) by_key[key].before = &block;
-      for (const auto& [key, block] : right) by_key[key].after = &block;
-      for (const auto& [key, pair] : by_key) pairs.emplace_back(key, paired(pair.before, pair.after));
-    } else {
-      for (size_t i = 0; i < std::max(left.size(), right.size()); ++i) {
-        pairs.emplace_back(
-            "", paired(i < left.size() ? &left[i].second : nullptr, i < right.size() ? &right[i].second : nullptr));
-      }
-    }
-    return pairs;
   }
 
   // `name = value` with the name padded to `width`.
@@ -480,7 +356,7 @@ class Writer {
       out_ += null_end;
     } else if (text.find('\n') != std::string::npos) {
       out_ += "<<-EOT" + end + "\n";
-      for (const std::string_view line : lines_of(text)) {
+      for (const std::string_view line : trimmed_lines(text)) {
         line_start(Change::kNone, level + 1);
         out_ += line;
         out_ += '\n';
@@ -525,8 +401,8 @@ class Writer {
   }
 
   void lines_change(std::string_view before, std::string_view after, int level, const std::string& end) {
-    const std::vector<std::string_view> old_lines = lines_of(before);
-    const std::vector<std::string_view> new_lines = lines_of(after);
+    const std::vector<std::string_view> old_lines = trimmed_lines(before);
+    const std::vector<std::string_view> new_lines = trimmed_lines(after);
     auto matches = common_parts(old_lines.size(), new_lines.size(),
                                 [&](size_t i, size_t j) { return old_lines[i] == new_lines[j]; });
     matches.emplace_back(old_lines.size(), new_lines.size());
@@ -559,7 +435,7 @@ class Writer {
     out_ += "[" + forces_text(mode.forces) + "\n";
     if (before.kind == Kind::kSet) {
       size_t left_out = 0;
-      for (const Pair& pair : set_pairs(pointers(before.elements), pointers(after.elements))) {
+      for (const Pair& pair : set_pairs(before.elements, after.elements)) {
         if (pair.change == Change::kNone && !mode.show_all) {
           ++left_out;
         } else {
@@ -626,12 +502,6 @@ class Writer {
 
 }  // namespace
 
-Change change_between(const Display* before, const Display* after) {
-  if (is_absent(before)) return is_absent(after) ? Change::kNone : Change::kCreate;
-  if (is_absent(after)) return Change::kDelete;
-  return before == after || *before == *after ? Change::kNone : Change::kUpdate;
-}
-
 std::string block_change_text(const Display* before, const Display* after, Change change, int level,
                               const std::vector<ReplacePath>& replaces, const ChangeStyle& style) {
   std::string out;
@@ -653,53 +523,6 @@ const std::string& change_sign(Change change, bool color) {
   };
   static const std::array<std::string, 4> kPlain = signs(false), kColored = signs(true);  // by Change
   return (color ? kColored : kPlain)[static_cast<size_t>(change)];
-}
-
-std::string quoted(std::string_view text) {
-  std::string out = "\"";
-  size_t at = 0;
-  while (at < text.size() && text[at] >= ' ' && text[at] <= '~' && text[at] != '"' && text[at] != '\\') ++at;
-  out.append(text.data(), at);
-  for (; at < text.size(); ++at) {
-    const auto byte = static_cast<unsigned char>(text[at]);
-    const auto next = [&](size_t ahead) {
-      return at + ahead < text.size() ? static_cast<unsigned char>(text[at + ahead]) : 0U;
-    };
-    if (byte == '"' || byte == '\\') {
-      out += '\\';
-      out += text[at];
-    } else if (byte >= 0x07 && byte <= 0x0d) {
-      out += '\\';
-      out += "abtnvfr"[byte - 7];
-    } else if (byte < 0x20 || byte == 0x7f) {
-      out += fmt::format("\\x{:02x}", byte);
-    } else if (byte == 0xc2 && next(1) >= 0x80 && next(1) <= 0xa0) {  // C1 controls and the no-break space
-      out += fmt::format("\\u{:04x}", next(1));
-      ++at;
-    } else if (byte == 0xe2 && next(1) == 0x80 &&
-               ((next(2) >= 0x80 && next(2) <= 0x8f) || (next(2) >= 0xa8 && next(2) <= 0xaf))) {  // spaces, joiners
-      out += fmt::format("\\u{:04x}", 0x2000 + next(2) - 0x80);
-      at += 2;
-    } else if (byte == 0xef && next(1) == 0xbb && next(2) == 0xbf) {
-      out += "\\ufeff";
-      at += 2;
-    } else {
-      out += text[at];
-    }
-  }
-  out += '"';
-  return out;
-}
-
-bool is_plain_name(std::string_view text) {
-  if (text.empty()) return false;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c & 0x80) != 0;
-    const bool is_inner = (c >= '0' && c <= '9') || c == '-';
-    if (!is_letter && !(at > 0 && is_inner)) return false;
-  }
-  return true;
 }
 
 }  // namespace terrace::cli

@@ -3,14 +3,12 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "cli/views/change_pairs.h"
 #include "cli/views/display.h"
 
 namespace terrace::cli {
-
-enum class Change : uint8_t { kNone, kCreate, kUpdate, kDelete };
 
 // A path to something that forces a replacement: attribute and block names, keys, and indices as digits.
 using ReplacePath = std::vector<std::string>;
@@ -18,9 +16,6 @@ using ReplacePath = std::vector<std::string>;
 struct ChangeStyle {
   bool color = false;
 };
-
-// None where both are absent, null or equal.
-Change change_between(const Display* before, const Display* after);
 
 // The inside of a resource's block: attributes, then blocks, a line each. `level` 1 is a resource of a plan, 0 one of a
 // state. Either may be null for a create or a delete; both may be the same for a plain listing.
@@ -33,11 +28,5 @@ std::string members_change_text(const Display& before, const Display& after, con
 
 // `+`, `~`, `-` in their colours, or a space.
 const std::string& change_sign(Change change, bool color);
-
-// In double quotes with escapes for quotes, backslashes and what can't be seen.
-std::string quoted(std::string_view text);
-
-// True for a name that needs no quotes as an object's key.
-bool is_plain_name(std::string_view text);
 
 }  // namespace terrace::cli

@@ -30,7 +30,7 @@ const Look& look_of(DrawnChange change) {
   return kLooks[static_cast<size_t>(change)];
 }
 
-std::string quoted(const std::string& text) {
+std::string dot_string(const std::string& text) {
   std::string out = "\"";
   for (char c : text) {
     if (c == '"' || c == '\\') out += '\\';
@@ -79,11 +79,12 @@ class DotWriter {
         "  edge [color = \"#5b6577\", arrowsize = 0.6];\n";
     write_inside(std::nullopt, "  ");
     for (const auto& [from, to] : drawing_.arrows)
-      out_ += fmt::format("  {} -> {};\n", quoted(drawing_.nodes[from].id), quoted(drawing_.nodes[to].id));
+      out_ += fmt::format("  {} -> {};\n", dot_string(drawing_.nodes[from].id), dot_string(drawing_.nodes[to].id));
     for (const auto& [from, to] : drawing_.box_arrows)
       out_ += fmt::format(
           "  {} -> {} [ltail = {}, lhead = {}, minlen = 3, penwidth = 1.6, color = \"#1f3a5f\", arrowsize = 0.9];\n",
-          quoted(left_door(from)), quoted(right_door(to)), quoted(cluster_id(from)), quoted(cluster_id(to)));
+          dot_string(left_door(from)), dot_string(right_door(to)), dot_string(cluster_id(from)),
+          dot_string(cluster_id(to)));
     if (drawing_.shows_plan) write_legend();
     return out_ + "}\n";
   }
@@ -122,7 +123,7 @@ class DotWriter {
 
   void write_doors(size_t box, const std::string& indent) {
     for (const std::string& door : {left_door(box), right_door(box)})
-      out_ += fmt::format("{}{} [style = invis, label = \"\", width = 0, height = 0];\n", indent, quoted(door));
+      out_ += fmt::format("{}{} [style = invis, label = \"\", width = 0, height = 0];\n", indent, dot_string(door));
     std::set<size_t> needing;
     std::set<size_t> needed;
     for (const auto& [from, to] : drawing_.arrows) {
@@ -133,20 +134,20 @@ class DotWriter {
     for (size_t node : nodes) {
       const std::string& id = drawing_.nodes[node].id;
       if (!needing.contains(node))
-        out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, quoted(id), quoted(left_door(box)));
+        out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, dot_string(id), dot_string(left_door(box)));
       if (!needed.contains(node))
-        out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, quoted(right_door(box)), quoted(id));
+        out_ += fmt::format("{}{} -> {} [style = invis];\n", indent, dot_string(right_door(box)), dot_string(id));
     }
     if (nodes.empty())
-      out_ += fmt::format("{}{} -> {} -> {} [style = invis];\n", indent, quoted(right_door(box)),
-                          quoted(empty_note(box)), quoted(left_door(box)));
+      out_ += fmt::format("{}{} -> {} -> {} [style = invis];\n", indent, dot_string(right_door(box)),
+                          dot_string(empty_note(box)), dot_string(left_door(box)));
   }
 
   void write_inside(std::optional<size_t> box, const std::string& indent) {
     for (size_t node : nodes_in(box)) write_node(drawing_.nodes[node], indent);
     for (size_t inner : boxes_in(box)) {
       const Drawing::Box& drawn = drawing_.boxes[inner];
-      out_ += fmt::format("{}subgraph {} {{\n", indent, quoted(cluster_id(inner)));
+      out_ += fmt::format("{}subgraph {} {{\n", indent, dot_string(cluster_id(inner)));
       out_ += fmt::format("{}  label = <{}{}{}>;\n", indent, drawn.is_stack ? "<b>" : "", escaped(drawn.label),
                           drawn.is_stack ? "</b>" : "");
       out_ += fmt::format(
@@ -155,7 +156,7 @@ class DotWriter {
           drawn.is_stack ? 16 : 11);
       if (all_nodes_in(inner).empty())
         out_ += fmt::format("{}  {} [shape = plain, style = \"\", label = \"no resources\"];\n", indent,
-                            quoted(empty_note(inner)));
+                            dot_string(empty_note(inner)));
       if (has_doors(inner)) write_doors(inner, indent + "  ");
       write_inside(inner, indent + "  ");
       out_ += indent + "}\n";
@@ -174,7 +175,7 @@ class DotWriter {
         node.name == "this"
             ? ""
             : fmt::format("<br/><font point-size=\"9\" color=\"#3d4a5f\">{}</font>", escaped(node.name));
-    out_ += fmt::format("{}{} [label = <{}{}>{}];\n", indent, quoted(node.id),
+    out_ += fmt::format("{}{} [label = <{}{}>{}];\n", indent, dot_string(node.id),
                         escaped((node.is_data ? "data " : "") + node.type), name, look);
   }
 
@@ -255,9 +256,9 @@ std::string boxes_dot_text(const Drawing& drawing) {
       "  node [shape = box, style = \"rounded,filled\", fillcolor = \"#eef2f8\", color = \"#1f3a5f\", "
       "fontname = \"sans-serif\", fontsize = 12, width = 1.4, height = 0.4];\n"
       "  edge [color = \"#1f3a5f\", arrowsize = 0.8];\n";
-  for (const Drawing::Box& box : drawing.boxes) text += fmt::format("  {};\n", quoted(box.id));
+  for (const Drawing::Box& box : drawing.boxes) text += fmt::format("  {};\n", dot_string(box.id));
   for (const auto& [from, to] : drawing.box_arrows)
-    text += fmt::format("  {} -> {};\n", quoted(drawing.boxes[from].id), quoted(drawing.boxes[to].id));
+    text += fmt::format("  {} -> {};\n", dot_string(drawing.boxes[from].id), dot_string(drawing.boxes[to].id));
   return text + "}\n";
 }
 

@@ -19,26 +19,26 @@ namespace {
 using plan::Action;
 
 // A kind of change: its class in page.css, its sign and its label.
-struct Kind {
+struct ActionKind {
   const char* name;
   const char* sign;
   const char* words;
 };
 
 // In the order of the filters.
-constexpr std::array<Kind, 10> kKinds = {{{"create", "+", "Create"},
-                                          {"update", "~", "Change"},
-                                          {"replace", "-/+", "Replace"},
-                                          {"destroy", "-", "Destroy"},
-                                          {"read", "<=", "Read"},
-                                          {"move", ">", "Move"},
-                                          {"import", "=", "Import"},
-                                          {"forget", ".", "Forget"},
-                                          {"drift", "!", "Changed outside of terrace"},
-                                          {"output", "*", "Outputs"}}};
+constexpr std::array<ActionKind, 10> kKinds = {{{"create", "+", "Create"},
+                                                {"update", "~", "Change"},
+                                                {"replace", "-/+", "Replace"},
+                                                {"destroy", "-", "Destroy"},
+                                                {"read", "<=", "Read"},
+                                                {"move", ">", "Move"},
+                                                {"import", "=", "Import"},
+                                                {"forget", ".", "Forget"},
+                                                {"drift", "!", "Changed outside of terrace"},
+                                                {"output", "*", "Outputs"}}};
 
-const Kind& kind_named(std::string_view name) {
-  for (const Kind& kind : kKinds) {
+const ActionKind& kind_named(std::string_view name) {
+  for (const ActionKind& kind : kKinds) {
     if (kind.name == name) return kind;
   }
   return kKinds[0];
@@ -71,7 +71,7 @@ bool is_dangerous(std::string_view kind) {
 }
 
 // Renders the sign, the address and the remark of a change. `address` is HTML.
-std::string change_line(const Kind& kind, const std::string& address, const std::string& remark) {
+std::string change_line(const ActionKind& kind, const std::string& address, const std::string& remark) {
   return fmt::format("<span class=\"sign\" aria-label=\"{}\">{}</span> <code>{}</code> <span class=\"quiet\">{}</span>",
                      kind.words, html_text(kind.sign), address, html_text(remark));
 }
@@ -200,7 +200,7 @@ class PlanPage {
 
   std::string change(const std::string& stack, const char* kind, const std::string& address, const std::string& remark,
                      const std::string& text) {
-    const Kind& known = kind_named(kind);
+    const ActionKind& known = kind_named(kind);
     ++kinds_[static_cast<std::size_t>(&known - kKinds.data())];
     std::string id;
     if (is_dangerous(kind)) {

@@ -32,7 +32,7 @@ const char* shown(Status status) {
   return status == Status::kError ? "fail" : word_of(status);
 }
 
-void add_to(TestCounts& counts, Status status) {
+void count_result(TestCounts& counts, Status status) {
   ++(status == Status::kPass    ? counts.passed
      : status == Status::kFail  ? counts.failed
      : status == Status::kError ? counts.errors
@@ -48,9 +48,9 @@ std::string left_text(const TestFile& file, const Run& run, const std::vector<st
   return text;
 }
 
-class TextView final : public TestView {
+class TextTestView final : public TestView {
  public:
-  TextView(Context& context, schema::ProviderRegistry& providers, bool verbose)
+  TextTestView(Context& context, schema::ProviderRegistry& providers, bool verbose)
       : context_(context), providers_(providers), verbose_(verbose) {}
 
   void diagnostics(const Diagnostics& diagnostics) override { context_.show(diagnostics); }
@@ -235,7 +235,7 @@ std::string TestCounts::totals() const {
 }
 
 std::unique_ptr<TestView> make_test_text_view(Context& context, schema::ProviderRegistry& providers, bool verbose) {
-  return std::make_unique<TextView>(context, providers, verbose);
+  return std::make_unique<TextTestView>(context, providers, verbose);
 }
 std::unique_ptr<TestView> make_test_json_view(Context& context, schema::ProviderRegistry& providers, bool verbose) {
   return std::make_unique<JsonLines>(context, providers, verbose);
@@ -248,9 +248,9 @@ void TestReport::file_started(const TestFile& file) {
 
 void TestReport::run_done(const TestFile& file, const Run& run, const RunResult& result, const plan::Plan* plan,
                           const state::State* state) {
-  add_to(counts_, result.status);
+  count_result(counts_, result.status);
   Suite& suite = suites_.back();
-  add_to(suite.counts, result.status);
+  count_result(suite.counts, result.status);
   std::string times, inside;
   if (result.status != Status::kSkip)
     times = fmt::format(" time=\"{:.9f}\" timestamp=\"{}\"", std::chrono::duration<double>(result.elapsed).count(),

@@ -11,6 +11,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/try.h"
+#include "node/runtime/agent_command.h"
 
 namespace terrace::cluster {
 
@@ -79,15 +80,15 @@ Result<std::string> push_agent_image(aws::Client& client, const std::string& rep
   const std::optional<std::string> tar = gzip_decompress(archive);
   if (!tar) return Failure{"The agent's archive is damaged"};
   Json config = {{"architecture", "amd64"}, {"os", "linux"}};
-  config["config"]["Cmd"] = {"/lib/ld-linux-x86-64.so.2", "--library-path", "/lib", "/bin/terraced", "version"};
+  config["config"]["Cmd"] = node::agent_command(Architecture::kAmd64, "version");
   config["rootfs"] = {{"type", "layers"}, {"diff_ids", Json::array({blob_digest(*tar)})}};
 
-  EcrRepository ecr(client, repository);
-  const std::string uri = TRY(ecr.uri());
+  EcrRepository remote(client, repository);
+  const std::string uri = TRY(remote.uri());
   Json manifest = {{"schemaVersion", 2}, {"mediaType", kManifestType}};
-  manifest["config"] = TRY(ecr.upload("application/vnd.docker.container.image.v1+json", json_text(config)));
-  manifest["layers"][0] = TRY(ecr.upload("application/vnd.docker.image.rootfs.diff.tar.gzip", archive));
-  TRY(ecr.put_image(kAgentImageTag, manifest));
+  manifest["config"] = TRY(remote.upload("application/vnd.docker.container.image.v1+json", json_text(config)));
+  manifest["layers"][0] = TRY(remote.upload("application/vnd.docker.image.rootfs.diff.tar.gzip", archive));
+  TRY(remote.put_image(kAgentImageTag, manifest));
   return fmt::format("{}:{}", uri, kAgentImageTag);
 }
 

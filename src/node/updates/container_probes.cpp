@@ -12,6 +12,7 @@
 #include "compose/https_label.h"
 #include "node/apps/tasks/worker_report.h"
 #include "node/proxy/haproxy_config.h"
+#include "node/runtime/agent_command.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
@@ -44,13 +45,12 @@ std::vector<std::string> peers_in(const Json& network, const std::string& own_ad
 
 }  // namespace
 
-// The agent's archive is a whole root file system, so no registry is needed.
+// The image is the agent's archive, so no registry is needed.
 Task<Status<>> DockerProbes::start_container() {
-  const char* loader =
-      kOwnArchitecture == Architecture::kArm64 ? "/lib/ld-linux-aarch64.so.1" : "/lib/ld-linux-x86-64.so.2";
   std::vector<std::string> command = {"import", join_path(root_, "opt/terrace/terraced.tar.gz"), kProbeImage};
   Result<std::string, DockerError> ran = co_await docker_.run(command, kProbeCommandTimeout);
-  command = {"run", "--rm", kProbeImage, loader, "--library-path", "/lib", "/bin/terraced", "-help"};
+  command = agent_command(kOwnArchitecture, "-help");
+  command.insert(command.begin(), {"run", "--rm", kProbeImage});
   if (ran.ok()) ran = co_await docker_.run(command, kProbeCommandTimeout);
   command = {"rmi", kProbeImage};
   (void)co_await docker_.run(command, kProbeCommandTimeout);
@@ -73,8 +73,7 @@ Task<std::string> DockerProbes::sandbox_in(Json network) {
 }
 
 Task<Page> DockerProbes::ingress_address() {
-  const std::string path = "/networks/ingress";
-  const DockerEngine::Response network = co_await docker_.get(path);
+  const DockerEngine::Response network = co_await docker_.get("/networks/ingress");
   const std::string address =
       network.ok() ? text_at(object_at(object_at(*network, "Containers"), "ingress-sbox"), "IPv4Address") : "";
   co_return Page{address.empty() ? 503 : 200, "text/plain", address.substr(0, address.find('/'))};

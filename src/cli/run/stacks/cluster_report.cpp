@@ -368,17 +368,10 @@ void ClusterRun::show_how_to_continue() const {
 
 int ClusterRun::summarize() {
   close();  // its errors come before the last lines
-  if (flags_.json)
-    return std::any_of(runs_.begin(), runs_.end(), [](const auto& run) { return run.second->not_applied; });
+  if (flags_.json) return totals().has_failed;
   std::vector<std::string> order = selected_;
   if (flags_.destroy) std::reverse(order.begin(), order.end());
-  bool failed = std::any_of(runs_.begin(), runs_.end(), [](const auto& run) { return run.second->not_applied; });
-  int added = 0, updated = 0, destroyed = 0;
-  for (const auto& [name, run] : runs_) {
-    added += run->added;
-    updated += run->updated;
-    destroyed += run->destroyed;
-  }
+  const auto [added, updated, destroyed, failed] = totals();
   context_.print(context_.style(failed ? "\n[bold]" : "\n[bold][green]") + (flags_.destroy ? "Destroy " : "Apply ") +
                  (failed ? "did not complete:" : "complete!") + context_.style("[reset]") +
                  fmt::format(" {} added, {} changed, {} destroyed in {}.\n", added, updated, destroyed,

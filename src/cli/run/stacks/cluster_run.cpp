@@ -161,17 +161,23 @@ int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& loc
   return summarize();
 }
 
+ClusterRun::Totals ClusterRun::totals() const {
+  Totals sum;
+  for (const auto& [name, run] : runs_) {
+    sum.added += run->added;
+    sum.updated += run->updated;
+    sum.destroyed += run->destroyed;
+    sum.has_failed = sum.has_failed || run->not_applied;
+  }
+  return sum;
+}
+
 void ClusterRun::record_in(cluster::ClusterLock& lock) {
   std::vector<std::string> changed;
-  int added = 0, updated = 0, destroyed = 0;
-  bool has_failed = false;
   for (const auto& [name, run] : runs_) {
     if (run->not_applied || run->added + run->updated + run->destroyed > 0) changed.push_back(name);
-    added += run->added;
-    updated += run->updated;
-    destroyed += run->destroyed;
-    has_failed = has_failed || run->not_applied;
   }
+  const auto [added, updated, destroyed, has_failed] = totals();
   lock.record(flags_.destroy ? "destroy" : "apply", joined(changed),
               fmt::format("{} added, {} changed, {} destroyed.", added, updated, destroyed), !has_failed);
 }

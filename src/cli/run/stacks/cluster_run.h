@@ -83,6 +83,15 @@ class ClusterRun final : public cluster::StacksRun {
   bool check(const Status<>& outcome);
 
  private:
+  // What the applies of all stacks did.
+  struct Totals {
+    int added = 0;
+    int updated = 0;
+    int destroyed = 0;
+    bool has_failed = false;
+  };
+  Totals totals() const;
+
   class Printer;
 
   std::unique_ptr<apply::Operation> make_operation(const std::string& name) override;
