@@ -50,6 +50,7 @@ class Controls:
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),
             "/console": self.set_console,
+            "/groups": self.launches.list_groups,
             "/status-check": self.health.set_status_check,
             "/spread-launches": lambda _: setattr(self.launches, "spreads", True),
             "/publish-image": publish_image,

@@ -15,6 +15,7 @@ from typing import Any
 
 from moto.autoscaling.models import FakeAutoScalingGroup, InstanceState, autoscaling_backends
 from moto.autoscaling.responses import AutoScalingResponse
+from moto.core import DEFAULT_ACCOUNT_ID
 from moto.core.responses import ActionResult
 from moto.ec2.models.launch_templates import LaunchTemplate
 from moto.ec2.utils import parse_user_data
@@ -57,6 +58,15 @@ def profile_of(group: Any, template: dict[str, Any]) -> dict[str, str] | None:
         if profile.name == named.get("Name") or profile.arn == named.get("Arn"):
             return {"Arn": profile.arn, "Id": profile.id}
     return None
+
+
+def summary_of(state: Any) -> dict[str, Any]:
+    return {
+        "InstanceId": state.instance_id,
+        "LifecycleState": state.lifecycle_state,
+        "LaunchTemplate": state.launch_template,
+        "Tags": [{"Key": tag["key"], "Value": tag["value"]} for tag in state.instance.get_tags()],
+    }
 
 
 @contextlib.contextmanager
@@ -147,6 +157,22 @@ class Launches:
                 del self.retries[group]
                 group.set_desired_capacity(group.desired_capacity)
 
+    def count_poll(self) -> None:
+        for retry in self.retries.values():
+            retry.polls_left -= 1
+
+    def list_groups(self, region: str) -> list[dict[str, Any]]:
+        """Returns what the lab needs to play the groups' instances. It counts as a DescribeAutoScalingGroups."""
+        self.count_poll()
+        return [
+            {
+                "Name": name,
+                "Role": next((tag["Value"] for tag in group.tags if tag["Key"] == "Role"), name),
+                "Instances": [summary_of(state) for state in group.instances],
+            }
+            for name, group in autoscaling_backends[DEFAULT_ACCOUNT_ID][region].autoscaling_groups.items()
+        ]
+
     def install(self) -> None:
         @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
         def if_ec2_accepts(replace: Any, group: Any, count: int, tags: dict[str, str]) -> None:
@@ -162,8 +188,7 @@ class Launches:
 
         @around(AutoScalingResponse, "describe_auto_scaling_groups")
         def counted(describe: Any, response: Any) -> Any:
-            for retry in self.retries.values():
-                retry.polls_left -= 1
+            self.count_poll()
             return describe(response)
 
         @operation_of(AutoScalingResponse)

@@ -34,16 +34,14 @@ constexpr Duration kApiPatience = std::chrono::seconds(60);
 constexpr Duration kRecordPatience = std::chrono::seconds(10);
 // A machine that is down this long fails EC2's status checks, and its group hears of it.
 constexpr Duration kUnhealthyAfter = std::chrono::seconds(60);
-constexpr Duration kTagsInterval = std::chrono::seconds(2);
 constexpr const char* kAutoscaling = "autoscaling";
 
-Group group_of(const Json& described) {
+// `listed` is an entry of the emulator's control /groups.
+Group group_of(const Json& listed) {
   Group group;
-  group.name = group.role = text_at(described, "AutoScalingGroupName");
-  for (const Json& tag : list_at(described, "Tags")) {
-    if (text_at(tag, "Key") == "Role") group.role = text_at(tag, "Value");
-  }
-  for (const Json& each : list_at(described, "Instances")) {
+  group.name = text_at(listed, "Name");
+  group.role = text_at(listed, "Role");
+  for (const Json& each : list_at(listed, "Instances")) {
     if (text_at(each, "LifecycleState").starts_with("Terminating")) continue;
     group.templates[text_at(each, "InstanceId")] = object_at(each, "LaunchTemplate");
   }
@@ -213,24 +211,32 @@ struct Hub::Impl {
 
   // ---- What the API says ----------------------------------------------------------------------------------------
 
+  // The emulator's control costs a fraction of what DescribeAutoScalingGroups and DescribeTags do.
+  Task<Result<Json>> list_groups() {
+    HttpRequest request;
+    request.method = "POST";
+    request.url = fmt::format("{}/groups?{}", kApiUrl, session_->region());
+    request.use_proxy = false;
+    const HttpResult response = co_await effects_.network.send(std::move(request));
+    if (!response.ok()) co_return Failure{response.error().message};
+    Json listed = checked_json(response->body);
+    if (!listed.is_array()) co_return Failure{fmt::format("the AWS emulator responded with {}", response->status)};
+    co_return listed;
+  }
+
   Task<void> look() {
-    Json none = Json::object();
-    const std::string service = kAutoscaling;
-    const std::string operation = "DescribeAutoScalingGroups";
-    const aws::ApiResult described = co_await session_->client().call_all(service, operation, std::move(none));
-    if (!described.ok()) {
-      warnings_.warn("listing the Auto Scaling groups", described.error().describe());
+    const Result<Json> listed = co_await list_groups();
+    if (!listed.ok()) {
+      warnings_.warn("listing the Auto Scaling groups", listed.error().message);
     } else {
       warnings_.reset("listing the Auto Scaling groups");
       groups_.clear();
-      for (const Json& each : list_at(*described, "AutoScalingGroups")) {
-        Group group = group_of(each);
-        std::string name = group.name;
-        groups_[name] = std::move(group);
+      for (const Json& each : *listed) {
+        groups_[text_at(each, "Name")] = group_of(each);
+        follow_tags(list_at(each, "Instances"));
       }
       co_await let_go();
       co_await take_in();
-      co_await follow_tags();
     }
     TaskGroup looks(effects_.loop);
     for (auto& [id, kept] : nodes_) looks.add(kept.machine->poll());
@@ -306,16 +312,11 @@ struct Hub::Impl {
   std::string folder_of(const std::string& id) const { return options_.directory + "/nodes/" + id; }
 
   // Copies the instances' tags to their metadata, where their launch templates ask for that.
-  Task<void> follow_tags() {
-    if (effects_.clock.monotonic() < next_tags_) co_return;
-    next_tags_ = effects_.clock.monotonic() + kTagsInterval;
-    for (auto& [id, kept] : nodes_) {
-      if (!kept.machine->instance().tags_in_metadata) continue;
-      Json filter{{"Name", "resource-id"}, {"Values", Json::array({id})}};
-      Json params{{"Filters", Json::array({std::move(filter)})}};
-      const aws::ApiResult described = co_await session_->client().call_all("ec2", "DescribeTags", std::move(params));
-      warnings_.check("reading the instance tags", described.ok() ? Status<>() : Failure{described.error().describe()});
-      if (described.ok()) kept.machine->set_tags(instance_tags(*described));
+  void follow_tags(const Json& instances) {
+    for (const Json& each : instances) {
+      const auto kept = nodes_.find(text_at(each, "InstanceId"));
+      if (kept != nodes_.end() && kept->second.machine->instance().tags_in_metadata)
+        kept->second.machine->set_tags(instance_tags(each));
     }
   }
 
@@ -437,7 +438,6 @@ struct Hub::Impl {
   node::WarnOnce warnings_{log_};
   std::optional<Controls> controls_;  // once there is a session
   std::string leader_;
-  Duration next_tags_{0};
   int code_ = 0;
 };
 

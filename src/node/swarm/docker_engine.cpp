@@ -51,22 +51,23 @@ HttpRequest DockerEngine::request_for(const std::string& method, const std::stri
   return request;
 }
 
-// Paths without an API version are deprecated, and engines refuse versions much older than their own.
-Task<Status<DockerError>> DockerEngine::negotiate() {
+// Also learns the API version: paths without one are deprecated, and engines refuse those much older than their own.
+Task<Result<std::string, DockerError>> DockerEngine::ping() {
   HttpRequest request = request_for("GET", "/_ping");
   request.on_body = [](std::string_view) {};
   const HttpResult response = co_await network_.send(std::move(request));
   if (!response.ok()) co_return Failure{no_response(response.error().message)};
   const std::string* version = find_header(response->headers, "Api-Version");
   version_prefix_ = version == nullptr ? "" : "/v" + percent_encode(*version);
-  co_return Status<DockerError>();
+  const std::string* swarm = find_header(response->headers, "Swarm");
+  co_return swarm == nullptr ? std::string() : *swarm;
 }
 
 Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, std::string path, std::string body,
                                                           size_t limit, std::string registry_auth) {
   if (!version_prefix_) {
-    const Status<DockerError> negotiated = co_await negotiate();
-    if (!negotiated.ok()) co_return Failure{negotiated.error()};
+    const Result<std::string, DockerError> pinged = co_await ping();
+    if (!pinged.ok()) co_return Failure{pinged.error()};
   }
   HttpRequest request = request_for(method, version_prefix_.value_or("") + path);
   request.headers.emplace_back("Content-Type", "application/json");

@@ -38,6 +38,9 @@ class DockerEngine {
   DockerEngine(Network& network, Processes& processes, std::string socket)
       : network_(network), processes_(processes), socket_(std::move(socket)) {}
 
+  // Returns the engine's state in the swarm, such as "inactive" or "active/worker". Before Docker 23 it is empty.
+  Task<Result<std::string, DockerError>> ping();
+
   // A path has no API version, and its query is escaped: see docker_path(). An empty response is returned as null.
   // `registry_auth` is sent as X-Registry-Auth, unless it is empty.
   Task<Response> get(std::string path, std::string registry_auth);
@@ -56,7 +59,6 @@ class DockerEngine {
 
  private:
   HttpRequest request_for(const std::string& method, const std::string& path) const;
-  Task<Status<DockerError>> negotiate();
   Task<Result<std::string, DockerError>> send(std::string method, std::string path, std::string body, size_t limit,
                                               std::string registry_auth);
   Task<Response> call(std::string method, std::string path, Json body, std::string registry_auth);

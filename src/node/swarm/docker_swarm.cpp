@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "base/json_fields.h"
 #include "base/stream.h"
@@ -15,6 +16,8 @@ namespace {
 
 constexpr int kPort = 2377;
 constexpr Duration kReachable = std::chrono::seconds(1);
+// Polls that may reuse one response to GET /info. They take about 20 seconds.
+constexpr int kInfoReuses = 10;
 
 // "10.10.1.5:2377" -> "10.10.1.5"
 std::string host_of(const std::string& address) {
@@ -78,11 +81,9 @@ std::vector<SwarmEntry> entries_of(const Json& nodes) {
 }
 
 Task<Status<>> DockerSwarm::read_swarm(Engine* engine) {
-  const std::string nodes_path = "/nodes";
-  const DockerEngine::Response nodes = co_await docker_.get(nodes_path);
+  const DockerEngine::Response nodes = co_await docker_.get("/nodes");
   if (!nodes.ok()) co_return Failure{nodes.error().message};
-  const std::string swarm_path = "/swarm";
-  const DockerEngine::Response swarm = co_await docker_.get(swarm_path);
+  const DockerEngine::Response swarm = co_await docker_.get("/swarm");
   if (!swarm.ok()) co_return Failure{swarm.error().message};
   engine->entries = entries_of(*nodes);
   engine->token = text_at(object_at(*swarm, "JoinTokens"), "Worker");
@@ -91,19 +92,38 @@ Task<Status<>> DockerSwarm::read_swarm(Engine* engine) {
   co_return Status<>();
 }
 
-Task<Result<Engine>> DockerSwarm::poll() {
-  const std::string path = "/info";
-  const DockerEngine::Response info = co_await docker_.get(path);
-  if (!info.ok()) co_return Failure{info.error().message};
-  Engine engine = engine_of(*info);
-  if (engine.has_leader) {
-    const Status<> seen = co_await read_swarm(&engine);
-    engine.has_leader = seen.ok();  // the leader may have been lost since
+// For each GET /info, Docker starts runc and other programs to learn their versions. So an engine that works in its
+// swarm is mostly just pinged, for as long as it reports the same role.
+Task<Result<Engine>> DockerSwarm::read_info() {
+  if (const int left = std::exchange(reuses_left_, 0); left > 0) {
+    const Result<std::string, DockerError> state = co_await docker_.ping();
+    if (!state.ok()) co_return Failure{state.error().message};
+    if (*state == (last_info_.manager ? "active/manager" : "active/worker")) {
+      reuses_left_ = left - 1;
+      co_return last_info_;
+    }
   }
+  const DockerEngine::Response info = co_await docker_.get("/info");
+  if (!info.ok()) co_return Failure{info.error().message};
+  last_info_ = engine_of(*info);
+  const bool works = last_info_.state == Engine::State::kActive && last_info_.manager == last_info_.has_leader;
+  reuses_left_ = works ? kInfoReuses : 0;
+  co_return last_info_;
+}
+
+Task<Result<Engine>> DockerSwarm::poll(bool confirm) {
+  if (confirm) reuses_left_ = 0;
+  Result<Engine> engine = co_await read_info();
+  if (!engine.ok() || !engine->has_leader) co_return engine;
+  const Status<> seen = co_await read_swarm(&*engine);
+  if (seen.ok()) co_return engine;
+  engine->has_leader = false;  // the leader was lost since
+  reuses_left_ = 0;
   co_return engine;
 }
 
 Task<Status<>> DockerSwarm::post(std::string path, Json body) {
+  reuses_left_ = 0;
   const DockerEngine::Response response = co_await docker_.post(std::move(path), std::move(body));
   if (!response.ok()) co_return Failure{response.error().message};
   co_return Status<>();
@@ -118,8 +138,7 @@ Task<Status<>> DockerSwarm::init(bool force) {
     body["DefaultAddrPool"] = Json::array({networks_});
     body["SubnetSize"] = subnet_bits(networks_);
   }
-  const std::string path = "/swarm/init";
-  co_return co_await post(path, std::move(body));
+  co_return co_await post("/swarm/init", std::move(body));
 }
 
 Task<Status<>> DockerSwarm::join(std::vector<std::string> addresses, std::string token) {
@@ -137,18 +156,14 @@ Task<Status<>> DockerSwarm::join(std::vector<std::string> addresses, std::string
             {"RemoteAddrs", std::move(living)},
             {"JoinToken", token},
             {"Availability", "drain"}};
-  const std::string path = "/swarm/join";
-  co_return co_await post(path, std::move(body));
+  co_return co_await post("/swarm/join", std::move(body));
 }
 
 Task<Status<>> DockerSwarm::leave() {
-  const std::string info_path = "/info";
-  const DockerEngine::Response info = co_await docker_.get(info_path);
+  const DockerEngine::Response info = co_await docker_.get("/info");
   if (!info.ok()) co_return Failure{info.error().message};
   if (engine_of(*info).in_swarm()) {
-    const std::string path = "/swarm/leave?force=true";
-    Json nothing;
-    const Status<> left = co_await post(path, std::move(nothing));
+    const Status<> left = co_await post("/swarm/leave?force=true", Json());
     if (!left.ok()) co_return left;
   }
   const Status<FileError> removed = files_.remove(record_);

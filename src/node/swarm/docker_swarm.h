@@ -22,7 +22,7 @@ class DockerSwarm final : public SwarmEngine {
         networks_(std::move(networks)),
         record_(std::move(record)) {}
 
-  Task<Result<Engine>> poll() override;
+  Task<Result<Engine>> poll(bool confirm) override;
   Task<Status<>> init(bool force) override;
   Task<Status<>> join(std::vector<std::string> addresses, std::string token) override;
   Task<Status<>> leave() override;
@@ -33,6 +33,7 @@ class DockerSwarm final : public SwarmEngine {
   Status<> write_record(const SwarmRecord& record) override;
 
  private:
+  Task<Result<Engine>> read_info();
   Task<Status<>> read_swarm(Engine* engine);
   Task<Status<>> post(std::string path, nlohmann::json body);
 
@@ -42,6 +43,8 @@ class DockerSwarm final : public SwarmEngine {
   std::string address_;
   std::string networks_;
   std::string record_;
+  Engine last_info_;
+  int reuses_left_ = 0;  // of last_info_
 };
 
 // Returns the prefix length of the networks that are cut from `pool`: a 256th of it, from a /24 to a /20. Each node and

@@ -47,8 +47,7 @@ Task<void> SwarmAgent::reconcile() {
 Task<void> SwarmAgent::watch_absences() {
   while (!ended_) {
     co_await log_exceptions(parts_.log, peers_->poll_absences(instance_));
-    Duration pause = kAbsencePollInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kAbsencePollInterval);
   }
 }
 
@@ -76,7 +75,7 @@ Task<SwarmView> SwarmAgent::observe_node() {
   view.me = instance_;
   view.address = address_;
   view.is_etcd = peers_.has_value();
-  Result<Engine> engine = co_await parts_.engine.poll();
+  Result<Engine> engine = co_await parts_.engine.poll(view_.lost > Duration::zero());
   const Result<std::optional<SwarmRecord>> record = parts_.engine.record();
   view.leaving = leaving_;
   view.docker_responds = engine.ok() && record.ok();
@@ -169,7 +168,7 @@ Task<void> SwarmAgent::perform(SwarmStep step) {
       const Status<> begun = co_await parts_.engine.init(false);
       check(begun);
       if (!begun.ok()) break;
-      const Result<Engine> engine = co_await parts_.engine.poll();
+      const Result<Engine> engine = co_await parts_.engine.poll(true);
       if (!engine.ok() || engine->swarm.empty()) break;  // the next pass starts over
       step.record.id = engine->swarm;
       check(parts_.engine.write_record(step.record));

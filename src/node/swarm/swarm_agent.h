@@ -22,7 +22,8 @@ namespace terrace::node {
 class SwarmEngine {
  public:
   virtual ~SwarmEngine() = default;
-  virtual Task<Result<Engine>> poll() = 0;
+  // Without `confirm`, the managers that a working engine knows may be those of an earlier poll.
+  virtual Task<Result<Engine>> poll(bool confirm) = 0;
   // Creates a swarm. With `force`, continues the current one without its other managers.
   virtual Task<Status<>> init(bool force) = 0;
   // Joins as a drained worker, through one of `addresses`.
