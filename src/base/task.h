@@ -1,8 +1,11 @@
 // Task<T>: a lazy coroutine, started when it is awaited and resumed by the one Loop. Everyone who waits includes it.
 //
-// House rules, because GCC 12 miscompiles some awaits: give `co_await` arguments that are named locals, neither braced
-// temporaries nor `*pointer` (it awaits a copy: name a reference), never await in an operand of ?:, && or ||, or in
-// the range of a for loop, and never capture by reference in a coroutine lambda (make it a function with parameters).
+// House rules, because GCC 12 miscompiles some awaits (tests/layers/awaits.py checks the first two):
+// - Name a braced value or a lambda before it is an argument in `co_await`: GCC destroys an aggregate's members twice.
+//   Literals and results of calls are safe.
+// - Never await in an operand of ?:, && or ||.
+// - Never await in the range of a for loop, nor `*pointer` (it awaits a copy: name a reference).
+// - Never capture by reference in a coroutine lambda (make it a function with parameters).
 #pragma once
 
 #include <coroutine>

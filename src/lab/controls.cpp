@@ -180,9 +180,8 @@ node::Page Controls::perform(const node::PageRequest& request, const std::vector
 Task<void> Controls::replace(std::vector<std::string> ids) {
   for (const std::string& id : ids) {
     Json params{{"InstanceId", id}, {"ShouldDecrementDesiredCapacity", false}};
-    const std::string service = "autoscaling";
-    const std::string operation = "TerminateInstanceInAutoScalingGroup";
-    const aws::ApiResult done = co_await client_.call(service, operation, std::move(params));
+    const aws::ApiResult done =
+        co_await client_.call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params));
     if (!done.ok()) events_.add("replacing " + id + ": " + done.error().describe());
   }
 }

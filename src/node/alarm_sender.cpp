@@ -61,9 +61,7 @@ Task<Status<>> AlarmSender::send() {
     datum["Dimensions"][0] = {{"Name", "Cluster"}, {"Value", parts_.settings.cluster}};
     params["MetricData"].push_back(std::move(datum));
   }
-  const std::string service = "cloudwatch";
-  const std::string operation = "PutMetricData";
-  const aws::ApiResult put = co_await parts_.client.call(service, operation, std::move(params));
+  const aws::ApiResult put = co_await parts_.client.call("cloudwatch", "PutMetricData", std::move(params));
   if (!put.ok()) co_return Failure{aws::to_error(put.error())};
   sent_ = std::move(sample.failures);
   co_return Status<>();

@@ -123,8 +123,7 @@ Task<void> Containers::leave_swarm() {
       co_return;
     }
     warnings_.check("leaving the swarm", left);
-    Duration pause = kPollInterval;
-    co_await parts_.effects.loop.sleep(pause);
+    co_await parts_.effects.loop.sleep(kPollInterval);
   }
 }
 
@@ -148,8 +147,7 @@ Task<void> Containers::watch_for_termination() {
     bool empty = false;
     if (may_be_empty) empty = co_await is_empty(docker_);
     is_empty_ = empty && !(proxy_ && proxy_->is_running());
-    Duration pause = kPollInterval;
-    co_await parts_.effects.loop.sleep(pause);
+    co_await parts_.effects.loop.sleep(kPollInterval);
   }
 }
 
@@ -158,8 +156,7 @@ Task<void> Containers::watch_for_work() {
     bool has_work = false;
     if (agent_.view().engine.leads()) has_work = co_await applications_->has_new_work();
     if (has_work) agent_.hurry();
-    Duration pause = kChangePollInterval;
-    co_await parts_.effects.loop.sleep(pause);
+    co_await parts_.effects.loop.sleep(kChangePollInterval);
   }
 }
 
@@ -167,8 +164,7 @@ Task<void> Containers::keep_room_for_tasks() {
   while (!ended_) {
     warnings_.check("reserving space for Docker's tasks",
                     reserve_room_for_tasks(join_path(parts_.root, kTaskDatabase)));
-    Duration pause = kPollInterval;
-    co_await parts_.effects.loop.sleep(pause);
+    co_await parts_.effects.loop.sleep(kPollInterval);
   }
 }
 
@@ -200,8 +196,7 @@ Task<Status<>> Containers::prepare_trial(bool is_update) {
 Task<void> Containers::run_trial() {
   while (!ended_) {
     if (proxy_) proxy_->set_held_back(trial_.keeps_requests_away());
-    Duration pause = kTrialInterval;
-    co_await parts_.effects.loop.sleep(pause);
+    co_await parts_.effects.loop.sleep(kTrialInterval);
     co_await log_exceptions(log_, trial_.check(served_routes()));
     warnings_.check("after the reboot", trial_.trouble().empty() ? Status<>() : Failure{trial_.trouble()});
   }

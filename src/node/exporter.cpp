@@ -99,8 +99,7 @@ Task<void> Exporter::run() {
       done = co_await write_targets();
     }
     warnings_.check("collecting the cluster's metrics", done);
-    Duration pause = kScrapeInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kScrapeInterval);
   }
 }
 

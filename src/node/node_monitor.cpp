@@ -114,8 +114,7 @@ Task<Status<>> NodeMonitor::check() {
 // Docker changes only with the system, and so with a reboot. Other checks report a Docker that does not respond.
 Task<Status<>> NodeMonitor::read_docker_version() {
   if (!docker_version_.empty() || !docker_failure_.empty() || docker_lacked_disk_) co_return Status<>();
-  const std::string path = "/version";
-  const DockerEngine::Response version = co_await docker_.get(path);
+  const DockerEngine::Response version = co_await docker_.get("/version");
   if (version.ok()) docker_version_ = text_at(*version, "Version");
   co_return Status<>();
 }

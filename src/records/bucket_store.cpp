@@ -63,12 +63,10 @@ Task<Result<bool>> BucketStore::put_if_match(std::string key, std::string conten
 
 Task<Status<>> BucketStore::put_file(std::string key, std::string path, std::string sha256) {
   Json params = address(bucket_, std::move(key));
-  const std::string service = "s3";
-  const std::string operation = "PutObject";
   aws::CallOptions options;
   options.body_file = std::move(path);
   options.body_sha256 = std::move(sha256);
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
+  const aws::ApiResult answer = co_await client_.call("s3", "PutObject", std::move(params), std::move(options));
   if (!answer.ok()) co_return Failure{to_error_(answer.error())};
   co_return Status<>();
 }
@@ -79,14 +77,12 @@ Task<Status<>> BucketStore::get_file(std::string key, FileSystem& files, std::st
   if (!file.ok()) co_return Failure{file.error().message};
   Status<FileError> written;
   Json params = address(bucket_, std::move(key));
-  const std::string service = "s3";
-  const std::string operation = "GetObject";
   aws::CallOptions options;
   options.max_attempts = 1;  // a second one would write behind what the first has written
   options.on_body = [&](std::string_view bytes) {
     if (written.ok()) written = (*file)->append(bytes);
   };
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params), std::move(options));
+  const aws::ApiResult answer = co_await client_.call("s3", "GetObject", std::move(params), std::move(options));
   if (!answer.ok()) co_return Failure{to_error_(answer.error())};
   if (!written.ok()) co_return Failure{written.error().message};
   co_return Status<>();
@@ -110,9 +106,7 @@ Task<Result<std::vector<ListedObject>>> BucketStore::list_folder(std::string fol
 
 Task<Result<std::vector<ListedObject>>> BucketStore::list_with(Json params) {
   params["Bucket"] = bucket_;
-  const std::string service = "s3";
-  const std::string operation = "ListObjectsV2";
-  const aws::ApiResult answer = co_await client_.call_all(service, operation, std::move(params));
+  const aws::ApiResult answer = co_await client_.call_all("s3", "ListObjectsV2", std::move(params));
   if (!answer.ok()) co_return Failure{to_error_(answer.error())};
   std::vector<ListedObject> objects;
   for (const Json& each : list_at(*answer, "Contents")) {

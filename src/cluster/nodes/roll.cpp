@@ -8,6 +8,7 @@
 #include "cluster/cluster_lock.h"
 #include "cluster/data_requests.h"
 #include "cluster/edits/data_loss.h"
+#include "cluster/edits/node_volumes.h"
 #include "cluster/nodes/roll_observer.h"
 #include "cluster/nodes/volume_moves.h"
 #include "cluster/wait.h"

@@ -160,8 +160,7 @@ Task<Status<>> Applications::add_maintenance(Routes& routes) {
   const auto is_known = [&](const auto& route) { return desired_.apps().contains(route.second.app); };
   Routes announced;
   if (!std::ranges::all_of(routes, is_known)) {
-    const std::string key = kRoutesKey;
-    const Result<std::optional<KeyValue>> stored = co_await etcd_.get(endpoint_, key);
+    const Result<std::optional<KeyValue>> stored = co_await etcd_.get(endpoint_, kRoutesKey);
     if (!stored.ok()) co_return Failure{stored.error()};
     if (Result<Routes> parsed = parse_routes(*stored ? (*stored)->value : ""); parsed.ok())
       announced = std::move(*parsed);

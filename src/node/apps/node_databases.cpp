@@ -89,9 +89,7 @@ Task<Status<UrlWriteError>> NodeDatabases::write_url(std::string app, std::strin
   if (!overwrite) params["Tags"][0] = {{"Key", "Cluster"}, {"Value", parts_.settings.cluster}};
   aws::CallOptions once;
   once.max_attempts = 1;
-  const std::string service = "ssm";
-  const std::string operation = "PutParameter";
-  const aws::ApiResult put = co_await parts_.client.call(service, operation, std::move(params), std::move(once));
+  const aws::ApiResult put = co_await parts_.client.call("ssm", "PutParameter", std::move(params), std::move(once));
   if (!put.ok() && !put.error().maybe_done) co_return Failure{UrlWriteError{aws::to_error(put.error()).message, false}};
   parts_.activity.note();
   const Notification notification{parts_.random.uuid()};  // without it, DesiredState finds the secret within minutes

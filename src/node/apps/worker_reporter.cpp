@@ -32,8 +32,7 @@ Task<void> WorkerReporter::watch_volumes() {
 }
 
 Task<Status<>> WorkerReporter::measure_volumes() {
-  const std::string path = "/system/df?type=volume&verbose=1";
-  const DockerEngine::Response usage = co_await parts_.docker.get(path);
+  const DockerEngine::Response usage = co_await parts_.docker.get("/system/df?type=volume&verbose=1");
   if (!usage.ok()) co_return Failure{usage.error().message};
   report_.volumes = volume_sizes(*usage);
   co_return Status<>();
@@ -47,8 +46,7 @@ Task<void> WorkerReporter::watch_load() {
       warnings_.check("measuring the tasks", measured);
       if (!measured.ok()) report_.tasks.clear();
     }
-    Duration pause = kLoadInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kLoadInterval);
   }
 }
 
@@ -102,8 +100,7 @@ Task<void> WorkerReporter::run() {
     }
     const Status<> written = co_await catch_exceptions(write());
     warnings_.check("reporting to the swarm leader", written);
-    Duration pause = kExitPollInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kExitPollInterval);
   }
 }
 

@@ -67,9 +67,8 @@ Task<ClusterGroups::Listed> AwsGroups::request_listing() {
   listing->time = clock_.monotonic();
   nlohmann::json params;
   for (const auto& [name, role] : roles_) params["AutoScalingGroupNames"].push_back(name);
-  const std::string service = "autoscaling";
-  const std::string operation = "DescribeAutoScalingGroups";
-  const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
+  const aws::ApiResult response =
+      co_await client_.call_all("autoscaling", "DescribeAutoScalingGroups", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   for (const nlohmann::json& group : list_at(*response, "AutoScalingGroups")) {
     const auto role = roles_.find(text_at(group, "AutoScalingGroupName"));
@@ -110,9 +109,7 @@ Task<Result<std::vector<nlohmann::json>>> AwsGroups::describe(std::vector<std::s
   // With a filter, an id that EC2 does not know is no error.
   nlohmann::json filter{{"Name", "instance-id"}, {"Values", instances}};
   nlohmann::json params{{"Filters", nlohmann::json::array({std::move(filter)})}};
-  const std::string service = "ec2";
-  const std::string operation = "DescribeInstances";
-  const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client_.call_all("ec2", "DescribeInstances", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   for (const nlohmann::json& reservation : list_at(*response, "Reservations")) {
     for (const nlohmann::json& instance : list_at(reservation, "Instances")) found.push_back(instance);

@@ -7,9 +7,8 @@ namespace terrace::node {
 
 Task<Result<LifecycleHook::Counts>> LifecycleHook::call_for_each(std::string operation, nlohmann::json params) {
   const std::string service = "autoscaling";
-  const std::string describe = "DescribeLifecycleHooks";
   nlohmann::json query{{"AutoScalingGroupName", group_}};
-  const aws::ApiResult hooks = co_await client_.call(service, describe, std::move(query));
+  const aws::ApiResult hooks = co_await client_.call(service, "DescribeLifecycleHooks", std::move(query));
   if (!hooks.ok()) co_return Failure{aws::to_error(hooks.error())};
   params["AutoScalingGroupName"] = group_;
   params["InstanceId"] = instance_;
@@ -51,8 +50,8 @@ Task<Status<>> LifecycleHook::extend() {
 
 // EC2 Auto Scaling User Guide, "Retrieve the target lifecycle state through instance metadata".
 Task<Result<bool>> OwnTermination::is_announced() {
-  const std::string path = "meta-data/autoscaling/target-lifecycle-state";
-  const Result<std::optional<std::string>> state = co_await metadata_.get(path);
+  const Result<std::optional<std::string>> state =
+      co_await metadata_.get("meta-data/autoscaling/target-lifecycle-state");
   if (!state.ok()) co_return Failure{state.error()};
   co_return state->value_or("") == "Terminated";
 }

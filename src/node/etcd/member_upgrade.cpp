@@ -19,8 +19,7 @@ constexpr Duration kUpgradeIdlePoll = std::chrono::minutes(1);
 Task<void> MemberUpgrade::run() {
   WarnOnce warnings(parts_.log);
   while (true) {
-    Duration pause = kUpgradePoll;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kUpgradePoll);
     const Status<> polled = co_await catch_exceptions(poll());
     warnings.check("upgrading etcd", polled);
   }

@@ -12,9 +12,8 @@ constexpr int kAnnouncementSeconds = 150;
 Task<void> EtcdRepositoryFeed::announce(std::string version) {
   const std::vector<std::string> endpoints = endpoints_();
   if (endpoints.empty()) co_return;
-  const std::string key = kRepositoryKey;
   const Result<uint64_t> lease = co_await etcd_.grant(endpoints.front(), kAnnouncementSeconds);
-  if (lease.ok()) (void)co_await etcd_.put(endpoints.front(), key, version, *lease);
+  if (lease.ok()) (void)co_await etcd_.put(endpoints.front(), kRepositoryKey, version, *lease);
 }
 
 Task<std::optional<std::string>> EtcdRepositoryFeed::announced() {

@@ -80,8 +80,7 @@ Task<Result<bool>> Proxy::pass() {
 Task<Status<>> Proxy::read_routes() {
   const Words endpoints = parts_.endpoints();
   if (endpoints.empty()) co_return Status<>();
-  const std::string key = kRoutesKey;
-  const Result<std::optional<KeyValue>> stored = co_await parts_.etcd.get_from_any(endpoints, key);
+  const Result<std::optional<KeyValue>> stored = co_await parts_.etcd.get_from_any(endpoints, kRoutesKey);
   if (!stored.ok()) co_return Failure{stored.error()};
   const std::string text = *stored ? (*stored)->value : "";
   const Duration now = parts_.loop.clock().monotonic();
@@ -147,13 +146,11 @@ Task<Status<>> Proxy::observe() {
   std::optional<ProxyHealth> health;
   std::set<std::string> unserved;
   if (view_.is_running) {
-    const std::string query = "/";
-    const HttpResult response = co_await ask(query);
+    const HttpResult response = co_await ask("/");
     if (response.ok()) health = ProxyHealth{response->status == 200, response->body};
   }
   if (health) {
-    const std::string query = kProxyServersPath;
-    const HttpResult response = co_await ask(query);
+    const HttpResult response = co_await ask(kProxyServersPath);
     unserved = response.ok() ? hosts_without_servers(response->body) : unserved_;
     view_.lacks_servers = !response.ok() || !unserved.empty();
   }

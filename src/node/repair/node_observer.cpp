@@ -218,9 +218,7 @@ Task<Status<>> NodeObserver::read_bucket(uint64_t cluster_id, RepairView* view, 
 
 Task<Result<bool>> NodeObserver::mark_unhealthy(std::string instance) {
   Json params{{"InstanceId", std::move(instance)}, {"HealthStatus", "Unhealthy"}, {"ShouldRespectGracePeriod", true}};
-  const std::string service = "autoscaling";
-  const std::string operation = "SetInstanceHealth";
-  const aws::ApiResult marked = co_await parts_.client.call(service, operation, std::move(params));
+  const aws::ApiResult marked = co_await parts_.client.call("autoscaling", "SetInstanceHealth", std::move(params));
   if (marked.ok()) co_return true;
   if (marked.error().code == "AccessDenied") co_return false;
   co_return Failure{aws::to_error(marked.error())};

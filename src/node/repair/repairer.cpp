@@ -25,8 +25,7 @@ Task<void> Repairer::run() {
   while (true) {
     const Status<> done = co_await catch_exceptions(pass());
     warnings_.check("auto-repair", done);
-    Duration pause = kRepairInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kRepairInterval);
   }
 }
 

@@ -40,8 +40,7 @@ Task<void> Activity::poll(InstanceMetadata& metadata) {
 Task<void> Activity::watch(InstanceMetadata& metadata) {
   while (true) {
     (void)co_await catch_exceptions(poll(metadata));
-    Duration pause = kWakePollInterval;
-    co_await loop_.sleep(pause);
+    co_await loop_.sleep(kWakePollInterval);
   }
 }
 

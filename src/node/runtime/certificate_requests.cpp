@@ -48,10 +48,7 @@ Task<Result<bool>> CertificateRequester::take_answer() {
 
 Task<Status<>> CertificateRequester::ask() {
   if (role_id_.empty()) {
-    const std::string service = "sts";
-    const std::string operation = "GetCallerIdentity";
-    Json nothing = Json::object();
-    const aws::ApiResult answer = co_await client_.call(service, operation, std::move(nothing));
+    const aws::ApiResult answer = co_await client_.call("sts", "GetCallerIdentity", Json::object());
     if (!answer.ok()) co_return Failure{aws::to_error(answer.error())};
     const std::string user = text_at(*answer, "UserId");
     role_id_ = user.substr(0, user.find(':'));
@@ -86,9 +83,7 @@ Task<Result<bool>> CertificateSigner::is_ours(std::string instance) {
                               Json{{"Name", "tag:Cluster"}, {"Values", Json::array({cluster_})}},
                               Json{{"Name", "instance-state-name"}, {"Values", Json::array({"pending", "running"})}}});
   Json params{{"Filters", std::move(filters)}};
-  const std::string service = "ec2";
-  const std::string operation = "DescribeInstances";
-  const aws::ApiResult answer = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult answer = co_await client_.call("ec2", "DescribeInstances", std::move(params));
   if (!answer.ok()) co_return Failure{aws::to_error(answer.error())};
   co_return !list_at(*answer, "Reservations").empty();
 }

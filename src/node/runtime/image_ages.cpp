@@ -11,9 +11,7 @@ Task<Status<>> ImageAges::read() {
   nlohmann::json params;
   for (const char* role : {"etcd", "worker", "admiral"})
     params["AutoScalingGroupNames"].push_back(cluster_ + "-" + role);
-  const std::string service = "autoscaling";
-  const std::string operation = "DescribeAutoScalingGroups";
-  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client_.call("autoscaling", "DescribeAutoScalingGroups", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   std::map<std::string, std::string> launched;  // by role
   nlohmann::json filter{{"Name", "image-id"}};
@@ -30,9 +28,7 @@ Task<Status<>> ImageAges::read() {
   }
   // With a filter, a deregistered image is not an error.
   nlohmann::json query{{"Filters", nlohmann::json::array({std::move(filter)})}, {"IncludeDeprecated", true}};
-  const std::string ec2 = "ec2";
-  const std::string describe = "DescribeImages";
-  const aws::ApiResult images = co_await client_.call(ec2, describe, std::move(query));
+  const aws::ApiResult images = co_await client_.call("ec2", "DescribeImages", std::move(query));
   if (!images.ok()) co_return Failure{aws::to_error(images.error())};
   created_.clear();
   for (const auto& [role, id] : launched) {

@@ -19,11 +19,10 @@ constexpr int kMaxReleasesOfAPass = 50;  // each takes two requests to AWS, and 
 
 Task<Leaving> termination_notice(InstanceMetadata& metadata) {
   // This path exists only in the two minutes before AWS interrupts a spot instance.
-  const std::string spot = "meta-data/spot/instance-action";
-  const Result<std::optional<std::string>> notice = co_await metadata.get(spot);
+  const Result<std::optional<std::string>> notice = co_await metadata.get("meta-data/spot/instance-action");
   if (notice.ok() && *notice) co_return Leaving::kSpot;
-  const std::string lifecycle = "meta-data/autoscaling/target-lifecycle-state";
-  const Result<std::optional<std::string>> target = co_await metadata.get(lifecycle);
+  const Result<std::optional<std::string>> target =
+      co_await metadata.get("meta-data/autoscaling/target-lifecycle-state");
   const bool is_terminating = target.ok() && target->value_or("") == "Terminated";
   co_return is_terminating ? Leaving::kScaleIn : Leaving::kNo;
 }

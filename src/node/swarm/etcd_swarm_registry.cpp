@@ -16,8 +16,7 @@ constexpr Duration kStatusTimeout = std::chrono::seconds(3);
 
 Task<Result<SwarmRegistry::Key>> EtcdSwarmRegistry::read_key() {
   const std::vector<std::string> endpoints = endpoints_();
-  const std::string key = kSwarmKey;
-  const Result<std::optional<KeyValue>> stored = co_await etcd_.get_from_any(endpoints, key);
+  const Result<std::optional<KeyValue>> stored = co_await etcd_.get_from_any(endpoints, kSwarmKey);
   if (!stored.ok()) co_return Failure{stored.error()};
   co_return *stored ? Key{(*stored)->value, (*stored)->mod_revision} : Key{};
 }
@@ -25,8 +24,7 @@ Task<Result<SwarmRegistry::Key>> EtcdSwarmRegistry::read_key() {
 Task<Result<bool>> EtcdSwarmRegistry::write_key(std::string text, uint64_t revision) {
   const std::vector<std::string> endpoints = endpoints_();
   if (endpoints.empty()) co_return Failure{std::string(kNoEtcdEndpoint)};
-  const std::string key = kSwarmKey;
-  co_return co_await etcd_.put_if(endpoints.front(), key, std::move(text), 0, revision);
+  co_return co_await etcd_.put_if(endpoints.front(), kSwarmKey, std::move(text), 0, revision);
 }
 
 Task<Result<std::vector<SwarmPeer>>> EtcdSwarmRegistry::nodes() {

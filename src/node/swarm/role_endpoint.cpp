@@ -53,13 +53,11 @@ Task<void> RoleEndpoint::run() {
     if (listening.ok()) break;
     const Result<std::set<std::string>> users = co_await applications_with(any);
     listen_error_ = users.ok() && !users->empty() ? listening.error().message : "";
-    Duration pause = kRolePollInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kRolePollInterval);
   }
   listen_error_.clear();
   while (true) {
-    Duration pause = kRolePollInterval;
-    co_await parts_.loop.sleep(pause);
+    co_await parts_.loop.sleep(kRolePollInterval);
     const Status<> renewed = co_await catch_exceptions(renew());
     warnings_.check("renewing the applications' roles", renewed);
   }
@@ -95,9 +93,7 @@ Task<void> RoleEndpoint::assume_role(std::string app) {
       fmt::format("arn:{}:iam::{}:role/{}-app-{}", parts_.client.partitions().of_region(settings.region).id,
                   settings.account, settings.cluster, app);
   nlohmann::json params{{"RoleArn", arn}, {"RoleSessionName", settings.instance}};
-  const std::string service = "sts";
-  const std::string operation = "AssumeRole";
-  const aws::ApiResult response = co_await parts_.client.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await parts_.client.call("sts", "AssumeRole", std::move(params));
   Role& role = roles_[app];
   role.error = response.ok() ? "" : aws::to_error(response.error()).message;
   role.retry_at = clock.monotonic() + kRoleRetryDelay;

@@ -42,11 +42,9 @@ std::vector<UnusedImage> unused_images(const nlohmann::json& images, const nlohm
 
 Task<Status<>> ImageCleaner::pass(std::string kept_id, std::function<bool()> needs_space) {
   const std::set<std::string> before = std::exchange(unused_before_, {});
-  const std::string images_path = "/images/json";
-  const DockerEngine::Response images = co_await docker_.get(images_path);
+  const DockerEngine::Response images = co_await docker_.get("/images/json");
   if (!images.ok()) co_return Failure{images.error().message};
-  const std::string containers_path = "/containers/json?all=1";
-  const DockerEngine::Response containers = co_await docker_.get(containers_path);
+  const DockerEngine::Response containers = co_await docker_.get("/containers/json?all=1");
   if (!containers.ok()) co_return Failure{containers.error().message};
   const std::vector<UnusedImage> unused = unused_images(*images, *containers, kept_id);
   for (const UnusedImage& image : unused) {

@@ -23,6 +23,34 @@ Task<int> add_later(Loop& loop, int a, int b, Duration delay) {
   co_return a + b;
 }
 
+// Counts the objects that are alive.
+struct Counted {
+  explicit(false) Counted(const char*) { ++alive; }
+  Counted(const Counted&) { ++alive; }
+  ~Counted() { --alive; }
+  static inline int alive = 0;
+};
+
+Counted make_counted() {
+  return "result";
+}
+
+Task<int> count_later(Loop& loop, Counted, const Counted&) {
+  co_await loop.sleep(seconds(1));
+  co_return Counted::alive;
+}
+
+Task<int> await_with_temporaries(Loop& loop) {
+  const int with_literals = co_await count_later(loop, "by value", "by reference");
+  const int with_results = co_await count_later(loop, make_counted(), make_counted());
+  co_return std::min(with_literals, with_results);
+}
+
+TEST_F(LoopTest, LiteralsAndResultsOfCallsLiveThroughAnAwaitAndAreDestroyedOnce) {
+  EXPECT_GE(loop.run(await_with_temporaries(loop)), 2);
+  EXPECT_EQ(Counted::alive, 0);
+}
+
 Task<void> record(Loop& loop, std::vector<std::string>& log, std::string name, Duration delay) {
   co_await loop.sleep(delay);
   log.push_back(name);

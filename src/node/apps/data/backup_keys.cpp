@@ -49,9 +49,7 @@ Task<Result<BackupKey>> ensure_backup_key(aws::Client& client, Random& random, s
                         {"Value", key.secret},
                         {"Description", "Key of the applications' backups"},
                         {"Overwrite", false}};
-  const std::string service = "ssm";
-  const std::string operation = "PutParameter";
-  const aws::ApiResult put = co_await client.call(service, operation, std::move(params));
+  const aws::ApiResult put = co_await client.call("ssm", "PutParameter", std::move(params));
   if (put.ok()) co_return key;
   // Another job may have been first.
   const Result<std::optional<SecretValue>> other = co_await read_secret(client, name);

@@ -88,8 +88,7 @@ Task<Result<bool>> WriterPause::reconcile() {
   }
   may_have_paused_ = !asking.empty();
   for (const std::string& id : asking) {
-    const std::string action = "kill?signal=USR1";
-    if (!confirmed_.contains(id)) CO_TRY(co_await post(id, action));
+    if (!confirmed_.contains(id)) CO_TRY(co_await post(id, "kill?signal=USR1"));
     confirmed_.insert(id);
   }
   co_return !backups->empty();

@@ -69,9 +69,7 @@ Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<st
 
 Task<Status<>> prune_versions(aws::Client& client, BucketStore& store, std::string app, std::set<std::string> kept) {
   Json params{{"Bucket", store.bucket()}, {"Prefix", kAppVersion.of(app).prefix()}};
-  const std::string service = "s3";
-  const std::string operation = "ListObjectsV2";
-  const aws::ApiResult listed = co_await client.call_all(service, operation, std::move(params));
+  const aws::ApiResult listed = co_await client.call_all("s3", "ListObjectsV2", std::move(params));
   if (!listed.ok()) co_return Failure{aws::to_error(listed.error())};
   std::vector<std::pair<std::string, std::string>> versions;  // by time
   for (const Json& each : list_at(*listed, "Contents"))

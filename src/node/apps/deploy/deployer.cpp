@@ -77,9 +77,7 @@ Task<std::string> Deployer::firing_alarm(std::string app) {
   const Duration since = std::chrono::seconds(record->since);
   nlohmann::json params{{"AlarmNames", std::move(names)}, {"StateValue", "ALARM"}};
   params["AlarmTypes"] = nlohmann::json::array({"MetricAlarm", "CompositeAlarm"});
-  const std::string service = "cloudwatch";
-  const std::string operation = "DescribeAlarms";
-  const aws::ApiResult response = co_await client_.call_all(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client_.call_all("cloudwatch", "DescribeAlarms", std::move(params));
   if (!response.ok()) {
     warnings_.warn("alarms", aws::to_error(response.error()).message);
     co_return std::string();

@@ -257,8 +257,7 @@ Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Compo
   const std::vector<Json> retiring = retiring_services(app, service_names(next));
   for (const Json& service : retiring) {
     if (!overlap(data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")), needed)) continue;
-    const std::string reason = "a new service has its volume";
-    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    const Status<DeploymentError> removed = co_await remove_service(service, "a new service has its volume");
     if (!removed.ok()) co_return removed;
     is_open = true;
   }
@@ -288,8 +287,7 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
       return ran.error().message.find(words) != std::string::npos;
     });
     if (owner == retiring.end()) co_return Failure{from_docker(ran.error())};
-    const std::string reason = "a new service has its port";
-    const Status<DeploymentError> removed = co_await remove_service(*owner, reason);
+    const Status<DeploymentError> removed = co_await remove_service(*owner, "a new service has its port");
     if (!removed.ok()) co_return removed;
     retiring.erase(owner);
   }
@@ -336,8 +334,7 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
   }
   for (const Json& service : retiring) {
     if (!overlap(host_ports(service), ports)) continue;
-    const std::string reason = "a new service has its port";
-    const Status<DeploymentError> removed = co_await remove_service(service, reason);
+    const Status<DeploymentError> removed = co_await remove_service(service, "a new service has its port");
     if (!removed.ok()) co_return removed;
   }
   co_return Status<DeploymentError>();

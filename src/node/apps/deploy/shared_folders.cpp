@@ -21,9 +21,7 @@ done)";
 
 Task<Result<std::string, DeploymentError>> SharedFolders::find_file_system() {
   nlohmann::json params{{"CreationToken", settings_.cluster + "-efs"}};
-  const std::string service = "efs";
-  const std::string operation = "DescribeFileSystems";
-  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client_.call("efs", "DescribeFileSystems", std::move(params));
   if (!response.ok()) co_return Failure{DeploymentError{aws::to_error(response.error()).message, true}};
   for (const nlohmann::json& each : list_at(*response, "FileSystems")) {
     if (text_at(each, "LifeCycleState").starts_with("delet")) continue;

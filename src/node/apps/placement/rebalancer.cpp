@@ -7,6 +7,7 @@
 #include "base/json_fields.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/placement.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
 
 namespace terrace::node {

@@ -44,9 +44,7 @@ Task<Status<>> WorkerGroup::grow(Group group, WorkerShortage shortage) {
   const uint64_t size = std::min(group.max, group.desired + shortage.workers);
   if (size <= group.desired) co_return Status<>();
   Json params{{"AutoScalingGroupName", name_}, {"DesiredCapacity", size}, {"HonorCooldown", false}};
-  const std::string service = "autoscaling";
-  const std::string operation = "SetDesiredCapacity";
-  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client_.call("autoscaling", "SetDesiredCapacity", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   changed(fmt::format("Scaling the workers from {} to {}: {}.", group.desired, size, shortage.why));
   co_return Status<>();
@@ -60,9 +58,8 @@ Task<Status<>> WorkerGroup::shrink(Group group, std::string instance) {
   read_ = std::move(*volumes);
   if (read_.contains(instance)) co_return Status<>();
   Json params{{"InstanceId", instance}, {"ShouldDecrementDesiredCapacity", true}};
-  const std::string service = "autoscaling";
-  const std::string operation = "TerminateInstanceInAutoScalingGroup";
-  const aws::ApiResult response = co_await client_.call(service, operation, std::move(params));
+  const aws::ApiResult response =
+      co_await client_.call("autoscaling", "TerminateInstanceInAutoScalingGroup", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   changed(fmt::format("Scaling the workers from {} to {}: the other workers have room for the tasks of {}.",
                       group.desired, group.desired - 1, instance));

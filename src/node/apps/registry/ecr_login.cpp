@@ -26,10 +26,8 @@ TokenAge token_age(const std::string& login_id, int64_t now) {
 }
 
 Task<Result<Login>> read_ecr_login(aws::Client& client) {
-  const std::string service = "ecr";
-  const std::string operation = "GetAuthorizationToken";
   nlohmann::json params = nlohmann::json::object();
-  const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client.call("ecr", "GetAuthorizationToken", std::move(params));
   if (!response.ok()) co_return Failure{aws::to_error(response.error())};
   const int64_t now = whole_seconds(client.loop().clock().wall());
   for (const nlohmann::json& token : list_at(*response, "authorizationData")) {

@@ -2,6 +2,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/tasks.h"
 #include "records/node_condition.h"
 

@@ -5,6 +5,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/registry/ecr_login.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volumes.h"
 
 namespace terrace::node {

@@ -116,8 +116,7 @@ Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
   if (std::ranges::count(dropped, "CAP_NET_RAW") == 0) dropped.push_back("CAP_NET_RAW");
   Listing listing = parts_.cluster;
   listing.app = *listed;
-  const std::string path = "/networks";
-  const DockerEngine::Response networks = co_await parts_.docker.get(path);
+  const DockerEngine::Response networks = co_await parts_.docker.get("/networks");
   if (!networks.ok()) co_return Failure{networks.error().message};
   const Status<AppProblem> checked = check_confined_run(run.app, run.service, listing, spec, *networks);
   if (!checked.ok()) co_return fail_with(Error::kRefused, checked.error().summary + ". " + checked.error().detail);
@@ -146,8 +145,7 @@ Task<Status<>> RunKeeper::create(Run run, nlohmann::json spec, Duration decided)
   const Result<std::string> auth = co_await parts_.logins.auth_for(std::move(service));
   if (!auth.ok()) co_return Failure{auth.error()};
   if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<>();
-  const std::string path = "/services/create";
-  const DockerEngine::Response created = co_await parts_.docker.post(path, std::move(spec), *auth);
+  const DockerEngine::Response created = co_await parts_.docker.post("/services/create", std::move(spec), *auth);
   if (!created.ok()) co_return Failure{created.error().message};
   co_return Status<>();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/task_causes.h"
 
 namespace terrace::node {

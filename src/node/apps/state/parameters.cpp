@@ -28,9 +28,7 @@ Task<Result<SecretVersions>> read_parameter_versions(aws::Client& client, std::s
     Json batch = Json::array();
     while (!names.empty() && batch.size() < kMaxParameterNames) batch.push_back(names.extract(names.begin()).value());
     Json params{{"Names", std::move(batch)}, {"WithDecryption", false}};
-    const std::string service = "ssm";
-    const std::string operation = "GetParameters";
-    const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
+    const aws::ApiResult response = co_await client.call("ssm", "GetParameters", std::move(params));
     if (!response.ok()) co_return Failure{aws::to_error(response.error())};
     for (const Json& each : list_at(*response, "Parameters")) versions[text_at(each, "Name")] = parameter_version(each);
   }
@@ -52,9 +50,7 @@ Task<Result<SecretVersions>> read_secret_versions(aws::Client& client, std::stri
 Task<Result<std::optional<SecretValue>>> read_secret(aws::Client& client, std::string parameter, std::string version) {
   if (!version.empty()) parameter += ":" + version.substr(0, version.find(' '));
   Json params{{"Name", std::move(parameter)}, {"WithDecryption", true}};
-  const std::string service = "ssm";
-  const std::string operation = "GetParameter";
-  const aws::ApiResult response = co_await client.call(service, operation, std::move(params));
+  const aws::ApiResult response = co_await client.call("ssm", "GetParameter", std::move(params));
   std::optional<SecretValue> secret;
   if (response.ok()) {
     const Json& found = object_at(*response, "Parameter");

@@ -38,8 +38,7 @@ Task<Status<>> StackSettingsCache::refresh(bool has_request) {
   // A cluster without these stacks pays for no request.
   if (is_current_ && (!is_due || (etags_.empty() && !watch_.may_have(kStackSettingsFolder)))) co_return Status<>();
   read_ = clock_.monotonic();
-  const std::string folder = kStackSettingsFolder;
-  const Result<std::vector<ListedObject>> listed = co_await store_.list(folder);
+  const Result<std::vector<ListedObject>> listed = co_await store_.list(kStackSettingsFolder);
   if (!listed.ok()) co_return Failure{error_.emplace(listed.error())};
   std::map<std::string, std::string> etags;
   for (const ListedObject& each : *listed) etags[each.key] = each.etag;
