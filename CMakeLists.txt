@@ -81,14 +81,12 @@ terrace_library(cli cluster json_format lab plugins tftest PkgConfig::ncursesw)
 target_link_libraries(node PUBLIC build_info) # not base: each commit would link every test program again
 terrace_share_templates()
 
-# Every run of a test parses and evaluates the platform, so the dev build optimises these layers.
-foreach(layer hcl lang config schema)
-  target_compile_options(${layer} PRIVATE $<$<CONFIG:Debug>:-O1>)
-endforeach()
 include(cmake/generated.cmake)
-# The work that a plan does for each object is optimised across sources.
-set_target_properties(hcl lang config schema state plan PROPERTIES INTERPROCEDURAL_OPTIMIZATION_RELEASE ON)
-target_link_options(hcl INTERFACE $<$<CONFIG:Release>:-flto=auto>)
+
+# These layers mostly wait for the network. Optimised for size, they compile in three quarters of the time.
+foreach(layer modules plugins tftest aws_provider backends compose records node lab cluster cli)
+  target_compile_options(${layer} PRIVATE $<$<CONFIG:Release>:-Os>)
+endforeach()
 
 # The operator's program. A package puts the libraries that it brings into lib/terrace. The path is an RPATH, not a
 # RUNPATH, so that it also holds for the libraries that these need.

@@ -2,7 +2,7 @@
 """Counts the requests that the nodes of an idle lab send to the emulated AWS, and scales them to a day.
 
 The lab runs an application with a secret, and follows a repository in S3. Needs root, and TERRACE unless the program
-is build/dev/terrace. Hourly requests, such as snapshots, may fall outside of a short run."""
+is build/release/terrace. Hourly requests, such as snapshots, may fall outside of a short run."""
 
 import argparse
 import collections

@@ -1,70 +1,69 @@
 # Most of a source's compile time goes into templates that its neighbours use, too. Two measures compile them less
 # often.
 
-# 1. CMake's unity build, with one group for each folder. -DTERRACE_UNITY_BUILD=OFF turns it off.
+# 1. CMake's unity build. -DTERRACE_UNITY_BUILD=OFF turns it off.
 option(TERRACE_UNITY_BUILD "Compile the sources of a folder together" ON)
 add_compile_options(-Wno-subobject-linkage) # GCC takes the sources of a group for headers
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=) # so that ccache serves every clone
 
-# Sources whose private names clash with those of a neighbour. Each line is a group of its own. If a new source clashes,
-# rename the function or constant instead of adding it here.
-set(separate_groups
-  "src/aws/(endpoint|endpoint_rules|model|serialize)"
-  "src/aws/types/ec2/instance"
-  "src/aws/types/ec2/network_acl"
-  "src/cli/commands/cluster/(etcd_command|keys_command)"
-  "src/cli/commands/cluster/config_command"
-  "src/cli/views/(change_text|test_command_views)"
-  "src/lang/(functions_.*|deflate|number)"
-  "tests/simulation/(simulate_repair|repair_world)"
-  "tests/simulation/simulate_databases"
-  "tests/simulation/simulate_runs"
-  "tests/unit/aws/endpoint_test"
-  "tests/unit/node/(apps_.*|certificates|membership|etcd_client)_test"
-  "tests/unit/providers/tls_test"
-  "tests/unit/schema/sameness_test"
-  # The sub-folders of these are too small for a group each.
-  "src/cluster/.*"
-  "src/cluster/(apps|selftest)/.*"
-  "src/cluster/(run|states)/.*"
-  "src/node/apps/.*"
-  # These are compiled alone for another reason: ncurses has macros with common names.
-  "src/cli/commands/cluster/menu_command"
-  "src/cli/commands/lab/lab_status")
+# About 3,500 lines. The largest group decides how long an edit takes to compile.
+set(unity_group_bytes 150000)
+# These are compiled alone: ncurses has macros with common names.
+set(ncurses_sources src/cli/commands/cluster/menu_command.cpp src/cli/commands/lab/lab_status.cpp)
 
-# Sets RESULT to the name of the group of SOURCE, a path from the top of the project.
-function(terrace_group_of source result)
-  cmake_path(GET source PARENT_PATH group)
-  foreach(pattern ${separate_groups})
-    if(source MATCHES "^${pattern}\\.cpp$")
-      set(group ${pattern})
+# terrace_group_files(PREFIX FILE...): divides the files of each folder into as few groups of equal size as the limit
+# allows. Any two may meet, so the private names in a folder must differ. Each FILE is a path from the top of the
+# project. Sets PREFIX to the groups' names, and PREFIX_NAME to each group's files.
+function(terrace_group_files prefix)
+  set(files ${ARGN})
+  list(SORT files)
+  foreach(file ${files})
+    cmake_path(GET file PARENT_PATH folder)
+    if(file IN_LIST ncurses_sources)
+      set(folder ${file})
     endif()
+    string(MAKE_C_IDENTIFIER ${folder} folder_of_${file})
+    file(SIZE ${PROJECT_SOURCE_DIR}/${file} bytes_of_${file})
+    math(EXPR total_${folder_of_${file}} "${total_${folder_of_${file}}} + ${bytes_of_${file}}")
   endforeach()
-  string(MAKE_C_IDENTIFIER ${group} group)
-  set(${result} ${group} PARENT_SCOPE)
+  set(groups "")
+  foreach(file ${files})
+    set(folder ${folder_of_${file}})
+    math(EXPR count "${total_${folder}} / ${unity_group_bytes} + 1")
+    # A file goes into the group that holds its middle.
+    math(EXPR index "(${before_${folder}} + ${bytes_of_${file}} / 2) * ${count} / ${total_${folder}}")
+    math(EXPR before_${folder} "${before_${folder}} + ${bytes_of_${file}}")
+    list(APPEND groups ${folder}_${index})
+    list(APPEND files_of_${folder}_${index} ${file})
+  endforeach()
+  list(REMOVE_DUPLICATES groups)
+  set(${prefix} ${groups} PARENT_SCOPE)
+  foreach(group ${groups})
+    set(${prefix}_${group} ${files_of_${group}} PARENT_SCOPE)
+  endforeach()
 endfunction()
 
 function(terrace_unity_build target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${TERRACE_UNITY_BUILD} UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
+  set(paths "")
   foreach(source ${sources})
     file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
-    terrace_group_of(${path} group)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+    list(APPEND paths ${path})
+  endforeach()
+  terrace_group_files(unity ${paths})
+  foreach(group ${unity})
+    list(TRANSFORM unity_${group} PREPEND ${PROJECT_SOURCE_DIR}/)
+    set_source_files_properties(${unity_${group}} PROPERTIES UNITY_GROUP ${group})
   endforeach()
 endfunction()
 
-# 2. The most common templates are declared extern for every source, and instantiated once. They are optimised in the
-# dev build, too, which makes its program fast enough for the tests.
+# 2. The most common templates are declared extern for every source, and instantiated once.
 function(terrace_share_templates)
   foreach(header base/json_instances.h lang/instances.h aws/instances.h)
     cmake_path(GET header PARENT_PATH library)
     target_compile_options(${library} PUBLIC "SHELL:-include ${header}")
   endforeach()
   file(GLOB sources src/*/*instances.cpp)
-  set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-    COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
-  # Every run reads states and AWS's models. With -O1 the lexer would call unoptimised copies of std::vector's members.
-  set_source_files_properties(src/base/ordered_reader.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
-    COMPILE_OPTIONS $<$<CONFIG:Debug>:-O3>)
+  set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

@@ -1,16 +1,11 @@
-# The target `tidy` runs clang-tidy on the new C++ files, in the groups of the unity build. Each group has a stamp file,
+# The target `tidy` runs clang-tidy on the new C++ files, in groups as the unity build makes them. Each has a stamp file,
 # so a group is read again only after a change of one of its files or of a header that it includes.
 execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/new-files OUTPUT_VARIABLE files ERROR_QUIET)
 string(REPLACE "\n" ";" files "${files}")
 list(FILTER files INCLUDE REGEX "\\.(cpp|h)$")
-foreach(file ${files})
-  terrace_group_of(${file} group)
-  list(APPEND tidy_groups ${group})
-  list(APPEND tidy_${group} ${file})
-endforeach()
+terrace_group_files(tidy ${files})
 
-list(REMOVE_DUPLICATES tidy_groups)
-foreach(group ${tidy_groups})
+foreach(group ${tidy})
   set(stamp ${PROJECT_BINARY_DIR}/tidy/${group})
   add_custom_command(OUTPUT ${stamp} COMMAND ${PROJECT_SOURCE_DIR}/tools/tidy ${stamp} ${tidy_${group}}
     DEPENDS .clang-tidy tools/tidy DEPFILE ${stamp}.d COMMENT "clang-tidy ${group}" VERBATIM)

@@ -1,11 +1,16 @@
 find_package(GTest REQUIRED)
 include(GoogleTest)
+include(scheduling.cmake)
+
+# The tests' own sources are not optimised, which halves their compile time.
+set(unoptimised $<$<CONFIG:Release>:-O0>)
 
 # What several test programs share.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
 add_library(test_support STATIC ${support_sources})
 target_include_directories(test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(test_support PUBLIC base)
+target_compile_options(test_support PRIVATE ${unoptimised})
 terrace_unity_build(test_support)
 
 # terrace_unit_tests(FOLDER [LIBRARY...]): the program FOLDER_test, from unit/FOLDER/*_test.cpp. It runs at the top of
@@ -13,9 +18,11 @@ terrace_unity_build(test_support)
 function(terrace_unit_tests name)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS unit/${name}/*.cpp)
   add_executable(${name}_test ${sources})
+  target_compile_options(${name}_test PRIVATE ${unoptimised})
   terrace_unity_build(${name}_test)
   target_link_libraries(${name}_test PRIVATE ${name} ${ARGN} test_support GTest::gmock GTest::gtest_main)
-  gtest_discover_tests(${name}_test TEST_PREFIX ${name}/ DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  gtest_discover_tests(${name}_test TEST_PREFIX ${name}/ DISCOVERY_TIMEOUT 60 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    PROPERTIES RESOURCE_GROUPS computing:1 COST 5000)
 endfunction()
 
 foreach(folder base pki diag hcl lang config modules schema state providers plugins stacks)

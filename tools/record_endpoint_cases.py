@@ -4,7 +4,7 @@ parameters of its rules, and records some of them for the unit tests.
 
 usage: tools/record_endpoint_cases.py AWS_CONFORMANCE [SAMPLES] [--record FILE]
 
-The conformance program is built by `cmake --build build/dev --target aws-conformance`. SAMPLES (default 3000) is the
+The conformance program is built by `cmake --build build/release --target aws-conformance`. SAMPLES (default 3000) is the
 number of combinations a service, drawn from a seeded generator, so that a run can be repeated.
 """
 

@@ -4,7 +4,7 @@ records a few of each service for the unit tests.
 
 usage: tools/record_wire_cases.py AWS_CONFORMANCE [SAMPLES] [--record FOLDER]
 
-The conformance program is built by `cmake --build build/dev --target aws-conformance`. Values are drawn from a seeded
+The conformance program is built by `cmake --build build/release --target aws-conformance`. Values are drawn from a seeded
 generator, so that a run can be repeated.
 """
 

@@ -11,16 +11,16 @@
 
 namespace terrace::aws {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 namespace {
 
 // The first of a rule's schemes that terrace can sign by; what stands in for them where the rule has none.
-Result<Json, std::string> signing_scheme(const Json& found) {
-  Json::json_pointer place("/properties/authSchemes");
-  if (!found.contains(place)) return Json::object();
+Result<OrderedJson, std::string> signing_scheme(const OrderedJson& found) {
+  OrderedJson::json_pointer place("/properties/authSchemes");
+  if (!found.contains(place)) return OrderedJson::object();
   std::string names;
-  for (const Json& scheme : found.at(place)) {
+  for (const OrderedJson& scheme : found.at(place)) {
     std::string name = scheme.at("name").get<std::string>();
     if (name == "sigv4") return scheme;
     names += (names.empty() ? "" : " or ") + name;
@@ -78,8 +78,8 @@ bool Partitions::known_region(std::string_view region) const {
                      [region](const Partition& partition) { return partition.regions.contains(region); });
 }
 
-Json endpoint_context(const Operation& operation, const nlohmann::json& params) {
-  Json context = Json::object();
+OrderedJson endpoint_context(const Operation& operation, const nlohmann::json& params) {
+  OrderedJson context = OrderedJson::object();
   for (const std::string& name : operation.endpoint_flags) context[name] = true;
   if (operation.input.shape == nullptr) return context;
   for (const Member& member : operation.input.shape->members) {
@@ -91,7 +91,7 @@ Json endpoint_context(const Operation& operation, const nlohmann::json& params) 
 }
 
 Result<Endpoint, std::string> resolve_endpoint(const ServiceModel& service, const Partitions& partitions,
-                                               const EndpointOptions& options, const Json& context) {
+                                               const EndpointOptions& options, const OrderedJson& context) {
   if (options.region.empty()) {
     return Failure(std::string("there is no region: set \"region\" in the provider block or AWS_REGION"));
   }
@@ -105,7 +105,7 @@ Result<Endpoint, std::string> resolve_endpoint(const ServiceModel& service, cons
     return Failure(
         fmt::format("the endpoint \"{}\" of {} is not an http or https URL", options.custom_url, service.service_id));
   }
-  Json parameters = context;
+  OrderedJson parameters = context;
   parameters["Region"] = options.region;
   parameters["UseFIPS"] = options.use_fips && !is_custom;
   parameters["UseDualStack"] = options.use_dual_stack && !is_custom;
@@ -128,9 +128,9 @@ Result<Endpoint, std::string> resolve_endpoint(const ServiceModel& service, cons
   }
   endpoint.base_path.clear();
   split_url(own->at("url").get<std::string>(), endpoint);
-  const Json headers = own->value("headers", Json::object());
+  const OrderedJson headers = own->value("headers", OrderedJson::object());
   for (const auto& [name, values] : headers.items()) {
-    for (const Json& value : values) endpoint.headers.emplace_back(name, value.get<std::string>());
+    for (const OrderedJson& value : values) endpoint.headers.emplace_back(name, value.get<std::string>());
   }
   return endpoint;
 }

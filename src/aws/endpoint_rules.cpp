@@ -20,7 +20,7 @@ namespace terrace::aws {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 bool is_host_label(std::string_view text) {
   constexpr std::size_t kLongest = 63;
@@ -52,7 +52,7 @@ bool is_bucket_label(const std::string& text, bool subdomains) {
   return text.size() >= kShortest && ascii_lower(text) == text && !is_ipv4(text) && is_host(text, subdomains);
 }
 
-Json parse_arn(std::string_view text) {
+OrderedJson parse_arn(std::string_view text) {
   std::vector<std::string> parts;
   constexpr std::size_t kParts = 6;  // arn:partition:service:region:account:resource
   while (parts.size() + 1 < kParts) {
@@ -62,7 +62,7 @@ Json parse_arn(std::string_view text) {
     text.remove_prefix(colon + 1);
   }
   if (parts[0] != "arn" || parts[1].empty() || parts[2].empty() || text.empty()) return nullptr;
-  Json resource = Json::array();
+  OrderedJson resource = OrderedJson::array();
   while (true) {
     std::size_t end = text.find_first_of(":/");
     resource.push_back(std::string(text.substr(0, end)));
@@ -77,7 +77,7 @@ Json parse_arn(std::string_view text) {
 }
 
 // Null for what is no http or https URL, or has a query.
-Json parse_url(const std::string& text) {
+OrderedJson parse_url(const std::string& text) {
   static const RE2 kUrl(R"((https?)://([^/?#]*)([^?#]*)\??(?:#.*)?)");
   static const RE2 kAuthority(R"((?:[^@]*@)?(\[[0-9A-Fa-f:.]+\]|[^:\[\]]*)(?::([0-9]{0,5}))?)");
   std::string scheme;
@@ -98,7 +98,7 @@ Json parse_url(const std::string& text) {
           {"isIp", is_ipv4(host) || host.starts_with('[')}};
 }
 
-Json partition_of(const Partitions& partitions, const std::string& region) {
+OrderedJson partition_of(const Partitions& partitions, const std::string& region) {
   const Partition& partition = partitions.of_region(region);
   return {{"name", partition.id},
           {"dnsSuffix", partition.dns_suffix},
@@ -108,15 +108,15 @@ Json partition_of(const Partitions& partitions, const std::string& region) {
           {"supportsDualStack", partition.supports_dual_stack}};
 }
 
-Json substring(const std::string& text, std::size_t start, std::size_t stop, bool from_end) {
+OrderedJson substring(const std::string& text, std::size_t start, std::size_t stop, bool from_end) {
   bool is_ascii = std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
   if (start >= stop || text.size() < stop || !is_ascii) return nullptr;
   return text.substr(from_end ? text.size() - stop : start, stop - start);
 }
 
 // `path` is "name", "name[1]" or "[1]", with dots between steps. Null where something on it is not there.
-Json attribute(const Json& value, std::string_view path) {
-  const Json* at = &value;
+OrderedJson attribute(const OrderedJson& value, std::string_view path) {
+  const OrderedJson* at = &value;
   while (!path.empty()) {
     std::size_t end = path.find('.');
     std::string_view step = path.substr(0, end);
@@ -140,21 +140,21 @@ Json attribute(const Json& value, std::string_view path) {
 // One evaluation. Values are JSON; null is a value that is not set.
 class Evaluation {
  public:
-  Evaluation(const Json& parameters, const Partitions& partitions) : partitions_(partitions) {
+  Evaluation(const OrderedJson& parameters, const Partitions& partitions) : partitions_(partitions) {
     for (const auto& [name, value] : parameters.items()) scope_.emplace_back(name, value);
   }
 
   // The endpoint or error of the first rule that holds, as the rule set words it and with its values filled in; null
   // where none does.
-  Json first(const Json& rules) {
-    for (const Json& rule : rules) {
+  OrderedJson first(const OrderedJson& rules) {
+    for (const OrderedJson& rule : rules) {
       // What a rule's conditions assign is seen by the rules inside it only.
       std::size_t outer = scope_.size();
-      Json outcome;
+      OrderedJson outcome;
       if (holds(rule)) {
         auto nested = rule.find("rules");
         outcome = nested != rule.end()     ? first(*nested)
-                  : rule.contains("error") ? Json::object({{"error", filled(rule.at("error"))}})
+                  : rule.contains("error") ? OrderedJson::object({{"error", filled(rule.at("error"))}})
                                            : filled(rule.at("endpoint"));
       }
       scope_.resize(outer);
@@ -166,22 +166,22 @@ class Evaluation {
   const std::string& problem() const { return problem_; }
 
  private:
-  bool holds(const Json& rule) {
+  bool holds(const OrderedJson& rule) {
     auto conditions = rule.find("conditions");
     if (conditions == rule.end()) return true;
-    return std::all_of(conditions->begin(), conditions->end(), [this](const Json& condition) {
-      Json result = call(condition);
-      bool is_true = !result.is_null() && result != Json(false);
+    return std::all_of(conditions->begin(), conditions->end(), [this](const OrderedJson& condition) {
+      OrderedJson result = call(condition);
+      bool is_true = !result.is_null() && result != OrderedJson(false);
       auto name = condition.find("assign");
       if (name != condition.end()) scope_.emplace_back(name->get<std::string>(), std::move(result));
       return is_true;
     });
   }
 
-  Json variable(std::string_view name) const {
+  OrderedJson variable(std::string_view name) const {
     auto found =
         std::find_if(scope_.rbegin(), scope_.rend(), [name](const auto& entry) { return entry.first == name; });
-    return found == scope_.rend() ? Json() : found->second;
+    return found == scope_.rend() ? OrderedJson() : found->second;
   }
 
   // "{Region}", "{url#authority}"; doubled braces stand for themselves.
@@ -201,7 +201,7 @@ class Evaluation {
       std::string_view name = pattern.substr(0, end);
       pattern.remove_prefix(end + 1);
       std::size_t hash = name.find('#');
-      Json value = variable(name.substr(0, hash));
+      OrderedJson value = variable(name.substr(0, hash));
       if (hash != std::string_view::npos) value = attribute(value, name.substr(hash + 1));
       out += value.is_string() ? value.get<std::string>() : json_text(value);
     }
@@ -209,43 +209,45 @@ class Evaluation {
   }
 
   // An endpoint or a part of one with its templates filled in.
-  Json filled(const Json& part) {
+  OrderedJson filled(const OrderedJson& part) {
     if (part.is_string()) return text(part.get_ref<const std::string&>());
     if (part.is_object() && (part.contains("ref") || part.contains("fn"))) return argument(part);
-    Json out = part;
+    OrderedJson out = part;
     if (out.is_structured()) {
-      for (Json& inner : out) inner = filled(inner);
+      for (OrderedJson& inner : out) inner = filled(inner);
     }
     return out;
   }
 
-  Json argument(const Json& given) {
+  OrderedJson argument(const OrderedJson& given) {
     if (given.is_string()) return text(given.get_ref<const std::string&>());
     if (!given.is_object()) return given;
     if (auto name = given.find("ref"); name != given.end()) return variable(name->get_ref<const std::string&>());
     return call(given);
   }
 
-  Json call(const Json& function) {
-    using Arguments = std::vector<Json>;
-    using Function = std::function<Json(const Partitions&, const Arguments&)>;
+  OrderedJson call(const OrderedJson& function) {
+    using Arguments = std::vector<OrderedJson>;
+    using Function = std::function<OrderedJson(const Partitions&, const Arguments&)>;
     // Functions on text give null for what is not set.
     auto of_text = [](auto body) -> Function {
-      return [body](const Partitions& partitions, const Arguments& given) -> Json {
+      return [body](const Partitions& partitions, const Arguments& given) -> OrderedJson {
         if (!given.at(0).is_string()) return nullptr;
         return body(partitions, given[0].get_ref<const std::string&>(), given);
       };
     };
     static const std::unordered_map<std::string, Function> kFunctions = {
-        {"isSet", [](const Partitions&, const Arguments& given) -> Json { return !given.at(0).is_null(); }},
+        {"isSet", [](const Partitions&, const Arguments& given) -> OrderedJson { return !given.at(0).is_null(); }},
         {"not",
-         [](const Partitions&, const Arguments& given) -> Json {
-           return given.at(0).is_null() || given[0] == Json(false);
+         [](const Partitions&, const Arguments& given) -> OrderedJson {
+           return given.at(0).is_null() || given[0] == OrderedJson(false);
          }},
-        {"booleanEquals", [](const Partitions&, const Arguments& given) -> Json { return given.at(0) == given.at(1); }},
-        {"stringEquals", [](const Partitions&, const Arguments& given) -> Json { return given.at(0) == given.at(1); }},
+        {"booleanEquals",
+         [](const Partitions&, const Arguments& given) -> OrderedJson { return given.at(0) == given.at(1); }},
+        {"stringEquals",
+         [](const Partitions&, const Arguments& given) -> OrderedJson { return given.at(0) == given.at(1); }},
         {"getAttr",
-         [](const Partitions&, const Arguments& given) -> Json {
+         [](const Partitions&, const Arguments& given) -> OrderedJson {
            return attribute(given.at(0), given.at(1).get_ref<const std::string&>());
          }},
         {"aws.partition", of_text([](const Partitions& partitions, const std::string& text, const Arguments&) {
@@ -254,15 +256,16 @@ class Evaluation {
         {"aws.parseArn",
          of_text([](const Partitions&, const std::string& text, const Arguments&) { return parse_arn(text); })},
         {"aws.isVirtualHostableS3Bucket",
-         of_text([](const Partitions&, const std::string& text, const Arguments& given) -> Json {
+         of_text([](const Partitions&, const std::string& text, const Arguments& given) -> OrderedJson {
            return is_bucket_label(text, given.at(1).get<bool>());
          })},
-        {"isValidHostLabel", of_text([](const Partitions&, const std::string& text, const Arguments& given) -> Json {
+        {"isValidHostLabel",
+         of_text([](const Partitions&, const std::string& text, const Arguments& given) -> OrderedJson {
            return is_host(text, given.at(1).get<bool>());
          })},
         {"parseURL",
          of_text([](const Partitions&, const std::string& text, const Arguments&) { return parse_url(text); })},
-        {"uriEncode", of_text([](const Partitions&, const std::string& text, const Arguments&) -> Json {
+        {"uriEncode", of_text([](const Partitions&, const std::string& text, const Arguments&) -> OrderedJson {
            return percent_encode(text);
          })},
         {"substring", of_text([](const Partitions&, const std::string& text, const Arguments& given) {
@@ -277,20 +280,20 @@ class Evaluation {
       return nullptr;
     }
     Arguments given;
-    for (const Json& part : function.at("argv")) given.push_back(argument(part));
+    for (const OrderedJson& part : function.at("argv")) given.push_back(argument(part));
     return found->second(partitions_, given);
   }
 
   const Partitions& partitions_;
-  std::vector<std::pair<std::string, Json>> scope_;
+  std::vector<std::pair<std::string, OrderedJson>> scope_;
   std::string problem_;
 };
 
 }  // namespace
 
-Result<Json, std::string> evaluate_endpoint_rules(const Json& rules, const Json& parameters,
-                                                  const Partitions& partitions) {
-  Json settled = Json::object();
+Result<OrderedJson, std::string> evaluate_endpoint_rules(const OrderedJson& rules, const OrderedJson& parameters,
+                                                         const Partitions& partitions) {
+  OrderedJson settled = OrderedJson::object();
   for (const auto& [name, definition] : rules.at("parameters").items()) {
     auto given = parameters.find(name);
     if (given != parameters.end() && !given->is_null()) {
@@ -300,7 +303,7 @@ Result<Json, std::string> evaluate_endpoint_rules(const Json& rules, const Json&
     }
   }
   Evaluation evaluation(settled, partitions);
-  Json outcome = evaluation.first(rules.at("rules"));
+  OrderedJson outcome = evaluation.first(rules.at("rules"));
   if (!evaluation.problem().empty()) return Failure(evaluation.problem());
   if (outcome.is_null()) return Failure("no endpoint rule matches " + json_text(settled));
   if (auto error = outcome.find("error"); error != outcome.end()) return Failure(error->get<std::string>());

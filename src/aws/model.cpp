@@ -6,22 +6,22 @@
 
 namespace terrace::aws {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 namespace {
 
-bool flag_at(const Json& json, const char* key) {
+bool flag_at(const OrderedJson& json, const char* key) {
   auto found = json.find(key);
   return found != json.end() && found->is_boolean() && found->get<bool>();
 }
 
-std::vector<std::string> texts_at(const Json& json, const char* key) {
+std::vector<std::string> texts_at(const OrderedJson& json, const char* key) {
   std::vector<std::string> texts;
   auto found = json.find(key);
   if (found == json.end()) return texts;
   if (found->is_string()) texts.push_back(found->get<std::string>());
   if (found->is_array()) {
-    for (const Json& text : *found) texts.push_back(text.get<std::string>());
+    for (const OrderedJson& text : *found) texts.push_back(text.get<std::string>());
   }
   return texts;
 }
@@ -39,7 +39,7 @@ std::optional<ShapeType> type_of(std::string_view name) {
 }
 
 // Lays the traits that `json` names over those of `reference`.
-void apply_traits(const Json& json, Reference& reference) {
+void apply_traits(const OrderedJson& json, Reference& reference) {
   for (const auto& [key, value] : json.items()) {
     if (key == "locationName") {
       reference.location_name = value.get<std::string>();
@@ -81,7 +81,7 @@ void apply_traits(const Json& json, Reference& reference) {
 
 struct ServiceModel::Parser {
   ServiceModel& model;
-  const Json& shapes;
+  const OrderedJson& shapes;
   std::string error;
   // A shape's own traits, by its name; a use starts from them.
   std::unordered_map<std::string, Reference> own_traits;
@@ -90,7 +90,7 @@ struct ServiceModel::Parser {
     if (error.empty()) error = std::move(message);
   }
 
-  void declare(const std::string& name, const Json& json) {
+  void declare(const std::string& name, const OrderedJson& json) {
     std::optional<ShapeType> type = type_of(text_at(json, "type"));
     if (!type) return fail("shape " + name + " has the unknown type \"" + text_at(json, "type") + "\"");
     Shape& shape = model.shapes_.emplace_back();
@@ -109,7 +109,7 @@ struct ServiceModel::Parser {
     apply_traits(json, traits);
   }
 
-  Reference use(const Json& json) {
+  Reference use(const OrderedJson& json) {
     std::string name = text_at(json, "shape");
     auto found = own_traits.find(name);
     if (found == own_traits.end()) {
@@ -121,7 +121,7 @@ struct ServiceModel::Parser {
     return reference;
   }
 
-  void fill(Shape& shape, const Json& json) {
+  void fill(Shape& shape, const OrderedJson& json) {
     std::vector<std::string> required = texts_at(json, "required");
     if (auto members = json.find("members"); members != json.end()) {
       shape.members.reserve(members->size());
@@ -141,7 +141,7 @@ struct ServiceModel::Parser {
     if (!whole) fail("shape " + shape.name + " does not define its member types");
   }
 
-  void metadata(const Json& json) {
+  void metadata(const OrderedJson& json) {
     static const std::unordered_map<std::string_view, Protocol> kProtocols = {{"ec2", Protocol::kEc2},
                                                                               {"query", Protocol::kQuery},
                                                                               {"rest-xml", Protocol::kRestXml},
@@ -163,7 +163,7 @@ struct ServiceModel::Parser {
     model.is_s3 = model.service_id == "S3";
   }
 
-  void operation(const std::string& name, const Json& json) {
+  void operation(const std::string& name, const OrderedJson& json) {
     Operation& operation = model.operations_[name];
     operation.name = name;
     operation.method = "POST";
@@ -181,7 +181,7 @@ struct ServiceModel::Parser {
       operation.result_wrapper = text_at(*output, "resultWrapper");
     }
     if (auto errors = json.find("errors"); errors != json.end()) {
-      for (const Json& shape : *errors) operation.errors.push_back(use(shape).shape);
+      for (const OrderedJson& shape : *errors) operation.errors.push_back(use(shape).shape);
     }
     if (auto parameters = json.find("staticContextParams"); parameters != json.end()) {
       for (const auto& [parameter, setting] : parameters->items()) {
@@ -197,7 +197,7 @@ struct ServiceModel::Parser {
     operation.unsigned_request = text_at(json, "authtype") == "none";
   }
 
-  void pages(const std::string& name, const Json& json) {
+  void pages(const std::string& name, const OrderedJson& json) {
     Paginator& paginator = model.paginators_[name];
     paginator.input_tokens = texts_at(json, "input_token");
     paginator.output_tokens = texts_at(json, "output_token");
@@ -206,17 +206,17 @@ struct ServiceModel::Parser {
   }
 };
 
-Result<std::unique_ptr<ServiceModel>, std::string> ServiceModel::parse(const Json& json) {
+Result<std::unique_ptr<ServiceModel>, std::string> ServiceModel::parse(const OrderedJson& json) {
   auto model = std::make_unique<ServiceModel>();
-  static const Json kEmpty = Json::object();
-  auto section = [&json](const char* name) -> const Json& {
+  static const OrderedJson kEmpty = OrderedJson::object();
+  auto section = [&json](const char* name) -> const OrderedJson& {
     auto found = json.find(name);
     return found != json.end() ? *found : kEmpty;
   };
   Parser parser{*model, section("shapes"), {}, {}};
   parser.metadata(section("metadata"));
   if (auto rules = json.find("endpointRules"); rules != json.end()) {
-    model->endpoint_rules = std::make_shared<const Json>(*rules);
+    model->endpoint_rules = std::make_shared<const OrderedJson>(*rules);
   }
   for (const auto& [name, shape] : parser.shapes.items()) parser.declare(name, shape);
   if (!parser.error.empty()) return Failure(parser.error);

@@ -13,7 +13,7 @@ namespace terrace::aws {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 
 // The first thing that does not fit; writers go on but their output is dropped.
 struct Problem {
@@ -23,11 +23,11 @@ struct Problem {
   }
 };
 
-std::string json_text(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+std::string json_text(const OrderedJson& value) {
+  return value.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
 }
 
-std::string number_text(const Json& value) {
+std::string number_text(const OrderedJson& value) {
   if (value.is_number_float()) {
     double number = value.get<double>();
     if (std::isnan(number)) return "NaN";
@@ -36,19 +36,19 @@ std::string number_text(const Json& value) {
   return value.is_string() ? value.get<std::string>() : json_text(value);
 }
 
-std::string boolean_text(const Json& value) {
+std::string boolean_text(const OrderedJson& value) {
   if (value.is_string()) return value.get<std::string>();
   return value.is_boolean() && value.get<bool>() ? "true" : "false";
 }
 
-std::optional<Duration> moment_of(const Json& value) {
+std::optional<Duration> moment_of(const OrderedJson& value) {
   if (value.is_number_integer()) return std::chrono::seconds(value.get<int64_t>());
   if (value.is_number()) return timestamp_of_seconds(value.get<double>());
   if (value.is_string()) return parse_timestamp(value.get<std::string>());
   return std::nullopt;
 }
 
-std::string timestamp_text(const Json& value, TimestampFormat format, TimestampFormat usual, Problem& problem) {
+std::string timestamp_text(const OrderedJson& value, TimestampFormat format, TimestampFormat usual, Problem& problem) {
   std::optional<Duration> moment = moment_of(value);
   if (!moment) {
     problem.set(json_text(value) + " is not a time");
@@ -60,9 +60,9 @@ std::string timestamp_text(const Json& value, TimestampFormat format, TimestampF
   return iso8601(*moment);
 }
 
-std::string blob_bytes(const Json& value, Problem& problem) {
+std::string blob_bytes(const OrderedJson& value, Problem& problem) {
   if (value.is_binary()) {
-    const Json::binary_t& binary = value.get_binary();
+    const OrderedJson::binary_t& binary = value.get_binary();
     return std::string(reinterpret_cast<const char*>(binary.data()), binary.size());
   }
   std::optional<std::string> bytes;
@@ -72,7 +72,7 @@ std::string blob_bytes(const Json& value, Problem& problem) {
 }
 
 // A scalar as text, in the protocol's usual timestamp format.
-std::string scalar_text(const Reference& reference, const Json& value, TimestampFormat usual, Problem& problem) {
+std::string scalar_text(const Reference& reference, const OrderedJson& value, TimestampFormat usual, Problem& problem) {
   switch (reference.shape->type) {
     case ShapeType::kBoolean:
       return boolean_text(value);
@@ -101,7 +101,7 @@ class FormWriter {
     out_ += percent_encode(value);
   }
 
-  void write(const Reference& reference, const Json& value, const std::string& prefix) {
+  void write(const Reference& reference, const OrderedJson& value, const std::string& prefix) {
     if (value.is_null()) return;
     switch (reference.shape->type) {
       case ShapeType::kStructure:
@@ -115,7 +115,7 @@ class FormWriter {
     }
   }
 
-  void structure(const Shape& shape, const Json& value, const std::string& prefix) {
+  void structure(const Shape& shape, const OrderedJson& value, const std::string& prefix) {
     if (!value.is_object()) return problem_.set(fmt::format("{} must be an object", prefix));
     for (const Member& member : shape.members) {
       auto found = value.find(member.name);
@@ -137,7 +137,7 @@ class FormWriter {
     return name;
   }
 
-  void list(const Reference& reference, const Json& value, const std::string& prefix) {
+  void list(const Reference& reference, const OrderedJson& value, const std::string& prefix) {
     if (!value.is_array()) return problem_.set(fmt::format("{} must be a list", prefix));
     const Reference& element = reference.shape->element;
     std::string base = prefix;
@@ -152,10 +152,10 @@ class FormWriter {
       }
     }
     std::size_t index = 0;
-    for (const Json& item : value) write(element, item, fmt::format("{}.{}", base, ++index));
+    for (const OrderedJson& item : value) write(element, item, fmt::format("{}.{}", base, ++index));
   }
 
-  void map(const Reference& reference, const Json& value, const std::string& prefix) {
+  void map(const Reference& reference, const OrderedJson& value, const std::string& prefix) {
     if (!value.is_object()) return problem_.set(fmt::format("{} must be a map", prefix));
     const Shape& shape = *reference.shape;
     std::string base = reference.flattened ? prefix : prefix + ".entry";
@@ -176,13 +176,13 @@ class FormWriter {
 
 // --- json -----------------------------------------------------------------------------------------------------------
 
-Json json_value(const Reference& reference, const Json& value, Problem& problem) {
+OrderedJson json_value(const Reference& reference, const OrderedJson& value, Problem& problem) {
   if (value.is_null()) return nullptr;
   const Shape& shape = *reference.shape;
   switch (shape.type) {
     case ShapeType::kStructure: {
       if (shape.document) return value;
-      Json out = Json::object();
+      OrderedJson out = OrderedJson::object();
       if (!value.is_object()) {
         problem.set(fmt::format("{} must be an object", shape.name));
         return out;
@@ -196,13 +196,13 @@ Json json_value(const Reference& reference, const Json& value, Problem& problem)
       return out;
     }
     case ShapeType::kList: {
-      Json out = Json::array();
+      OrderedJson out = OrderedJson::array();
       if (!value.is_array()) problem.set(fmt::format("{} must be a list", shape.name));
-      for (const Json& item : value) out.push_back(json_value(shape.element, item, problem));
+      for (const OrderedJson& item : value) out.push_back(json_value(shape.element, item, problem));
       return out;
     }
     case ShapeType::kMap: {
-      Json out = Json::object();
+      OrderedJson out = OrderedJson::object();
       if (!value.is_object()) problem.set(fmt::format("{} must be a map", shape.name));
       for (const auto& [key, item] : value.items()) out[key] = json_value(shape.value, item, problem);
       return out;
@@ -214,7 +214,7 @@ Json json_value(const Reference& reference, const Json& value, Problem& problem)
       bool is_number = reference.timestamp_format == TimestampFormat::kDefault ||
                        reference.timestamp_format == TimestampFormat::kUnix;
       if (!is_number || text.empty()) return text;
-      return Json::parse(text);
+      return OrderedJson::parse(text);
     }
     case ShapeType::kString:
       if (reference.json_value && !value.is_string()) return json_text(value);
@@ -233,7 +233,7 @@ class XmlWriter {
  public:
   XmlWriter(std::string& out, Problem& problem) : out_(out), problem_(problem) {}
 
-  void write(const Reference& reference, const Json& value, const std::string& name) {
+  void write(const Reference& reference, const OrderedJson& value, const std::string& name) {
     if (value.is_null()) return;
     const Shape& shape = *reference.shape;
     switch (shape.type) {
@@ -290,7 +290,7 @@ class XmlWriter {
     }
   }
 
-  void structure(const Reference& reference, const Json& value, const std::string& name) {
+  void structure(const Reference& reference, const OrderedJson& value, const std::string& name) {
     if (!value.is_object()) return problem_.set(fmt::format("{} must be an object", name));
     const Shape& shape = *reference.shape;
     std::string attributes;
@@ -312,21 +312,21 @@ class XmlWriter {
     close(name);
   }
 
-  void list(const Reference& reference, const Json& value, const std::string& name) {
+  void list(const Reference& reference, const OrderedJson& value, const std::string& name) {
     if (!value.is_array()) return problem_.set(fmt::format("{} must be a list", name));
     const Reference& element = reference.shape->element;
     if (reference.flattened) {
-      for (const Json& item : value) write(element, item, name);
+      for (const OrderedJson& item : value) write(element, item, name);
       return;
     }
     open(reference, name, "");
-    for (const Json& item : value) {
+    for (const OrderedJson& item : value) {
       write(element, item, element.location_name.empty() ? "member" : element.location_name);
     }
     close(name);
   }
 
-  void map(const Reference& reference, const Json& value, const std::string& name) {
+  void map(const Reference& reference, const OrderedJson& value, const std::string& name) {
     if (!value.is_object()) return problem_.set(fmt::format("{} must be a map", name));
     const Shape& shape = *reference.shape;
     std::string key_name = shape.key.location_name.empty() ? "key" : shape.key.location_name;
@@ -336,7 +336,7 @@ class XmlWriter {
     if (!reference.flattened) open(reference, name, "");
     for (const auto& [key, item] : value.items()) {
       open(plain, entry_name, "");
-      write(shape.key, Json(key), key_name);
+      write(shape.key, OrderedJson(key), key_name);
       write(shape.value, item, value_name);
       close(entry_name);
     }
@@ -353,9 +353,9 @@ class XmlWriter {
 
 // --- rest: the parts outside the body -------------------------------------------------------------------------------
 
-std::string header_list_text(const Reference& element, const Json& value, Problem& problem) {
+std::string header_list_text(const Reference& element, const OrderedJson& value, Problem& problem) {
   std::string out;
-  for (const Json& item : value) {
+  for (const OrderedJson& item : value) {
     if (item.is_null()) continue;
     std::string text = scalar_text(element, item, TimestampFormat::kRfc822, problem);
     bool quote = element.shape->type == ShapeType::kString && text.find_first_of(",\"") != std::string::npos;
@@ -379,7 +379,7 @@ class RestWriter {
   RestWriter(const ServiceModel& service, const Operation& operation, WireRequest& out, Problem& problem)
       : service_(service), operation_(operation), out_(out), problem_(problem) {}
 
-  void write(const Json& params) {
+  void write(const OrderedJson& params) {
     if (operation_.input.shape != nullptr) {
       for (const Member& member : operation_.input.shape->members) {
         auto found = params.find(member.name);
@@ -391,7 +391,7 @@ class RestWriter {
   }
 
  private:
-  void place(const Member& member, const Json& value) {
+  void place(const Member& member, const OrderedJson& value) {
     const Reference& reference = member.reference;
     const std::string& name = reference.location_name.empty() ? member.name : reference.location_name;
     switch (reference.location) {
@@ -413,7 +413,7 @@ class RestWriter {
     }
   }
 
-  void header(const Reference& reference, const std::string& name, const Json& value) {
+  void header(const Reference& reference, const std::string& name, const OrderedJson& value) {
     std::string text;
     if (reference.shape->type == ShapeType::kList) {
       if (value.empty()) return;
@@ -432,7 +432,7 @@ class RestWriter {
     out_.headers.emplace_back(std::move(name), std::move(text));
   }
 
-  void query(const Reference& reference, const std::string& name, const Json& value) {
+  void query(const Reference& reference, const std::string& name, const OrderedJson& value) {
     if (reference.shape->type == ShapeType::kMap) {
       // Entries of a map give way to members of the same name.
       for (const auto& [key, item] : value.items()) {
@@ -441,13 +441,13 @@ class RestWriter {
           query_.emplace_back(key, scalar_text(reference.shape->value, item, TimestampFormat::kIso8601, problem_));
           continue;
         }
-        for (const Json& element : item) {
+        for (const OrderedJson& element : item) {
           query_.emplace_back(
               key, scalar_text(reference.shape->value.shape->element, element, TimestampFormat::kIso8601, problem_));
         }
       }
     } else if (reference.shape->type == ShapeType::kList) {
-      for (const Json& item : value) {
+      for (const OrderedJson& item : value) {
         if (item.is_null()) continue;
         query_.emplace_back(name, scalar_text(reference.shape->element, item, TimestampFormat::kIso8601, problem_));
       }
@@ -468,7 +468,7 @@ class RestWriter {
   }
 
   // Fills "/{Bucket}/{Key+}?tagging".
-  void uri(const Json&) {
+  void uri(const OrderedJson&) {
     std::string_view pattern = operation_.request_uri;
     std::string filled;
     while (!pattern.empty()) {
@@ -503,7 +503,7 @@ class RestWriter {
     }
   }
 
-  void body(const Reference& input, const Json& params) {
+  void body(const Reference& input, const OrderedJson& params) {
     const Shape& shape = *input.shape;
     bool json = service_.protocol == Protocol::kRestJson;
     if (!input.payload.empty()) {
@@ -522,7 +522,7 @@ class RestWriter {
     }
   }
 
-  void payload(const Member& member, const Json& params, bool json) {
+  void payload(const Member& member, const OrderedJson& params, bool json) {
     auto found = params.find(member.name);
     bool given = found != params.end() && !found->is_null();
     const Reference& reference = member.reference;
@@ -564,7 +564,7 @@ class RestWriter {
 // --- what all protocols share ---------------------------------------------------------------------------------------
 
 // "{AccountId}." with the labels that the input marks.
-std::string host_prefix(const Operation& operation, const Json& params, Problem& problem) {
+std::string host_prefix(const Operation& operation, const OrderedJson& params, Problem& problem) {
   std::string filled = operation.endpoint_prefix;
   if (filled.empty() || operation.input.shape == nullptr) return filled;
   for (const Member& member : operation.input.shape->members) {
@@ -585,7 +585,7 @@ std::string host_prefix(const Operation& operation, const Json& params, Problem&
 }
 
 // Operations that must not lose a byte on the way say how the body's sum is sent.
-void add_checksum(const Operation& operation, const Json& params, WireRequest& request) {
+void add_checksum(const Operation& operation, const OrderedJson& params, WireRequest& request) {
   std::string algorithm;
   if (!operation.checksum_algorithm_member.empty()) {
     auto chosen = params.find(operation.checksum_algorithm_member);
@@ -642,7 +642,7 @@ Result<WireRequest, std::string> serialize(const ServiceModel& service, const Op
   WireRequest request;
   request.method = operation.method;
   request.path = "/";
-  if (params.is_null()) params = Json::object();
+  if (params.is_null()) params = OrderedJson::object();
   if (!params.is_object()) return Failure(std::string("the parameters must be an object"));
   fill_tokens(operation, params, random);
   request.host_prefix = host_prefix(operation, params, problem);

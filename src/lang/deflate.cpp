@@ -61,9 +61,9 @@ class Bits {
 
 using Counts = std::vector<uint32_t>;
 
-class Code {
+class HuffmanCode {
  public:
-  explicit Code(std::vector<uint8_t> lengths) : lengths_(std::move(lengths)), codes_(lengths_.size()) {
+  explicit HuffmanCode(std::vector<uint8_t> lengths) : lengths_(std::move(lengths)), codes_(lengths_.size()) {
     uint32_t next = 0;
     for (unsigned length = 1; length < 16; ++length, next <<= 1) {
       for (std::size_t i = 0; i < lengths_.size(); ++i) {
@@ -74,17 +74,17 @@ class Code {
     }
   }
 
-  static Code fixed_literals() {
+  static HuffmanCode fixed_literals() {
     std::vector<uint8_t> lengths(288, 8);
     std::fill(lengths.begin() + 144, lengths.begin() + 256, 9);
     std::fill(lengths.begin() + 256, lengths.begin() + 280, 7);
-    return Code(std::move(lengths));
+    return HuffmanCode(std::move(lengths));
   }
-  static Code fixed_distances() { return Code(std::vector<uint8_t>(30, 5)); }
+  static HuffmanCode fixed_distances() { return HuffmanCode(std::vector<uint8_t>(30, 5)); }
 
   // Builds the optimal code for these frequencies by package-merge, with at most `longest` bits. At equal weight a
   // package precedes a symbol.
-  static Code best(const Counts& counts, std::size_t longest) {
+  static HuffmanCode best(const Counts& counts, std::size_t longest) {
     std::vector<std::size_t> symbols;
     for (std::size_t i = 0; i < counts.size(); ++i) {
       if (counts[i] > 0) symbols.push_back(i);
@@ -92,7 +92,7 @@ class Code {
     std::vector<uint8_t> lengths(counts.size(), 0);
     if (symbols.size() <= 2) {
       for (std::size_t symbol : symbols) lengths[symbol] = 1;
-      return Code(std::move(lengths));
+      return HuffmanCode(std::move(lengths));
     }
     std::stable_sort(symbols.begin(), symbols.end(),
                      [&](std::size_t a, std::size_t b) { return counts[a] < counts[b]; });
@@ -124,7 +124,7 @@ class Code {
       for (std::size_t i = 0; i < taken - packages; ++i) ++lengths[symbols[i]];
       taken = 2 * packages;
     }
-    return Code(std::move(lengths));
+    return HuffmanCode(std::move(lengths));
   }
 
   uint8_t length(std::size_t symbol) const { return lengths_[symbol]; }
@@ -143,7 +143,8 @@ class Code {
 // The run-length encoded lengths of a block's codes.
 class Header {
  public:
-  Header(const Code& literals, std::size_t literal_count, const Code& distances, std::size_t distance_count)
+  Header(const HuffmanCode& literals, std::size_t literal_count, const HuffmanCode& distances,
+         std::size_t distance_count)
       : literal_count_(literal_count), distance_count_(distance_count) {
     std::vector<uint8_t> lengths;
     for (std::size_t i = 0; i < literal_count; ++i) lengths.push_back(literals.length(i));
@@ -156,7 +157,7 @@ class Header {
     }
     Counts counts(kHeaderOrder.size());
     for (const Entry& entry : entries_) ++counts[entry.symbol];
-    code_ = Code::best(counts, 7);
+    code_ = HuffmanCode::best(counts, 7);
     while (shown_ > 4 && counts[kHeaderOrder[shown_ - 1]] == 0) --shown_;
     size_ = 3 + 5 + 5 + 4 + 3 * shown_ + code_.size_of(counts);
     for (const Entry& entry : entries_) size_ += entry.extra_bits;
@@ -203,7 +204,7 @@ class Header {
 
   std::size_t literal_count_, distance_count_;
   std::vector<Entry> entries_;
-  Code code_{{}};
+  HuffmanCode code_{{}};
   std::size_t shown_ = kHeaderOrder.size();
   std::size_t size_ = 0;
 };
@@ -326,8 +327,9 @@ class Compressor {
       return count;
     };
     if (used(distances) == 0) distances[0] = 1;
-    static const Code kFixedLiterals = Code::fixed_literals(), kFixedDistances = Code::fixed_distances();
-    Code best_literals = Code::best(literals, 15), best_distances = Code::best(distances, 15);
+    static const HuffmanCode kFixedLiterals = HuffmanCode::fixed_literals(),
+                             kFixedDistances = HuffmanCode::fixed_distances();
+    HuffmanCode best_literals = HuffmanCode::best(literals, 15), best_distances = HuffmanCode::best(distances, 15);
     Header header(best_literals, used(literals), best_distances, used(distances));
     std::size_t fixed = 3 + kFixedLiterals.size_of(literals) + kFixedDistances.size_of(distances) + extra;
     std::size_t dynamic = header.size() + best_literals.size_of(literals) + best_distances.size_of(distances) + extra;
@@ -346,7 +348,7 @@ class Compressor {
     tokens_.clear();
   }
 
-  void put_tokens(const Code& literals, const Code& distances) {
+  void put_tokens(const HuffmanCode& literals, const HuffmanCode& distances) {
     for (const Token& token : tokens_) {
       if (token.distance == 0) {
         literals.put(bits_, token.value);

@@ -94,7 +94,7 @@ FunctionResult element(const Call& call) {
   return marked(list.elements()[static_cast<std::size_t>(at)], list);
 }
 
-FunctionResult index_of(const Call& call) {
+FunctionResult index_of_element(const Call& call) {
   const Value& list = call.arguments[0];
   if (!is_list(list) && !is_tuple(list)) return call_error("argument must be a list or tuple");
   if (!list.is_known()) return Value::unknown(Type::number());
@@ -391,7 +391,7 @@ FunctionResult matchkeys(const Call& call) {
   return Value::list(all.type().element(), std::move(kept));
 }
 
-FunctionResult one(const Call& call) {
+FunctionResult one_element(const Call& call) {
   const Value& list = call.arguments[0];
   if (!is_sequence(list)) return call_error("must be a list, set, or tuple value with either zero or one elements", 0);
   if (!list.is_known()) return list.type().is_collection() ? Value::unknown(list.type().element()) : Value::dynamic();
@@ -577,7 +577,7 @@ const std::vector<Function>& collection_functions() {
       {"distinct", {{"list", Type::list(kAny), false, true}}, std::nullopt, kAny, distinct},
       {"element", {{"list", kAny, false, true, true}, {"index", Type::number()}}, std::nullopt, kAny, element},
       {"flatten", {{"list", kAny, false, true, true}}, std::nullopt, kAny, flatten},
-      {"index", {{"list", kAny}, {"value", kAny}}, std::nullopt, Type::number(), index_of},
+      {"index", {{"list", kAny}, {"value", kAny}}, std::nullopt, Type::number(), index_of_element},
       {"keys", {{"inputMap", kAny, false, true, true}}, std::nullopt, kAny, keys},
       {"length", {{"value", kAny, false, true, true}}, std::nullopt, Type::number(), length},
       {"lookup",
@@ -593,7 +593,7 @@ const std::vector<Function>& collection_functions() {
        kAny,
        matchkeys},
       {"merge", {}, Parameter{"maps", kAny, true, true, true}, kAny, merge},
-      {"one", {{"list", kAny, false, true}}, std::nullopt, kAny, one},
+      {"one", {{"list", kAny, false, true}}, std::nullopt, kAny, one_element},
       {"range", {}, Parameter{"params", Type::number()}, Type::list(Type::number()), range},
       {"reverse", {{"list", kAny, false, true, true}}, std::nullopt, kAny, reverse},
       {"setintersection",

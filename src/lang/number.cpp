@@ -76,7 +76,7 @@ Decimal decimal(const Integer& mantissa, mpfr_exp_t exponent, std::size_t width)
 
 // The shortest decimal between the points half-way to the next numbers of the same precision. Where two of a length are
 // there, the nearer one is taken.
-Decimal shortest(const mpfr_t value) {
+Decimal shortest_decimal(const mpfr_t value) {
   Integer mantissa;
   mpfr_exp_t exponent = mpfr_get_z_2exp(mantissa.value, value) - 1;
   mpz_abs(mantissa.value, mantissa.value);
@@ -241,7 +241,7 @@ double Number::to_double() const {
 std::string Number::text() const {
   if (is_plain()) return std::to_string(small_);
   if (is_infinite()) return sign() < 0 ? "-Inf" : "+Inf";
-  Decimal decimal = shortest(big()->value);
+  Decimal decimal = shortest_decimal(big()->value);
   std::string& digits = decimal.digits;
   if (digits.size() <= decimal.scale) digits.insert(0, decimal.scale + 1 - digits.size(), '0');
   if (decimal.scale > 0) {

@@ -21,7 +21,7 @@ bool one_of(const std::string& text, std::initializer_list<const char*> words) {
 }
 
 // A date, or a date and a time (https://yaml.org/type/timestamp.html), as RFC 3339 writes it to the second.
-std::optional<std::string> timestamp(const std::string& text) {
+std::optional<std::string> yaml_timestamp(const std::string& text) {
   static const RE2 kDate("(\\d{4})-(\\d{2})-(\\d{2})");
   static const RE2 kTime(
       "(\\d{4})-(\\d{1,2})-(\\d{1,2})(?:[Tt]|[ \\t]+)(\\d{1,2}):(\\d{2}):(\\d{2})(?:\\.\\d*)?[ "
@@ -88,7 +88,7 @@ Value plain_scalar(const YAML::Node& node, const std::string& text) {
   } else if (std::isdigit(static_cast<unsigned char>(text[0])) != 0 || text[0] == '-' || text[0] == '+' ||
              text[0] == '.') {
     if (std::optional<Number> number = Number::parse(text)) return Value::number(*number);
-    if (std::optional<std::string> time = timestamp(text)) return Value::string(*time);
+    if (std::optional<std::string> time = yaml_timestamp(text)) return Value::string(*time);
   }
   return Value::string(text);
 }

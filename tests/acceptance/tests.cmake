@@ -1,56 +1,52 @@
 # Tests of the whole program against an emulated AWS. Each FOLDER/NAME_test.py is the test acceptance/NAME.
 
-# These mostly wait for timers. They start early and take one of ctest's slots. All others take two, and run with a
-# lower priority, so that they do not delay those timers.
-set(waiting_tests terraced lab lab_systemd containers first_cluster apps partition configuration node_policies ignition
+# `check` runs these, which touch each part of the product once. All others have the label "extended".
+set(quick_tests language requests)
+# These mostly wait for timers, and are in the pool "waiting" (scheduling.cmake).
+set(waiting_tests terraced lab lab_systemd containers apps partition configuration node_policies ignition
   forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_faults ci)
 # Each case of these is a test of its own, acceptance/NAME/CASE.
 set(split_tests terraced lab containers partition apps)
-# These compute for the longest time, and start before the other computing tests.
-set(long_tests types_1 types_2 answers_1 answers_2 adopt kill life operator permissions certs health selftest package
-  edits faults saved_plan variables team lost_states clone)
-# These have the label "extended". `check` leaves them to `check all`.
-set(extended_tests life adopt referee stock older_providers faulty_provider large types_1 types_2 answers_1 answers_2
-  arm64_agent container_image variables database_faults ci lives kill faults certs clone lost_states saved_plan
-  documents application_documents recorded permissions policy_reach data_loss selftest package json_output dashboard
-  advice node_config)
-# These start before all others, and use the processors while the waiting tests wait.
-set(first_tests referee stock recorded lives)
+# These take the longest, and start first.
+set(long_tests referee stock recorded lives types_1 types_2 answers_1 answers_2 adopt kill life operator permissions
+  certs health selftest edits faults saved_plan variables team lost_states clone large)
+# These need a fixture next to the emulator.
+set(packages_tests package container_image arm64_agent)
+set(last_release_tests node_config)
 
 set(timeout 1500)
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
   set(timeout 6000)
 endif()
 
-set(python ${PROJECT_SOURCE_DIR}/.venv/bin/python)
-set(environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terraced>
-  TERRACE_TEST_EMULATOR=${CMAKE_CURRENT_BINARY_DIR}/emulator.port
-  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR} PYTHONDONTWRITEBYTECODE=1)
-
+set(emulator_port TERRACE_TEST_EMULATOR=${CMAKE_CURRENT_BINARY_DIR}/emulator.port)
 add_test(NAME fixture/emulator COMMAND ${python} ${PROJECT_SOURCE_DIR}/tests/harness/shared_emulator.py)
-set_tests_properties(fixture/emulator PROPERTIES FIXTURES_SETUP emulator ENVIRONMENT "${environment}" COST 1000)
+set_tests_properties(fixture/emulator PROPERTIES FIXTURES_SETUP emulator COST 9000
+  ENVIRONMENT "${test_environment};${emulator_port}")
 
 # acceptance_test(NAME[/CASE] SCRIPT [ARGUMENT...])
 function(acceptance_test test)
   string(REGEX REPLACE "/.*" "" name ${test})
+  set(pool computing)
   if(name IN_LIST waiting_tests)
-    add_test(NAME acceptance/${test} COMMAND ${python} ${ARGN})
-    set_tests_properties(acceptance/${test} PROPERTIES COST 300)
-  else()
-    add_test(NAME acceptance/${test} COMMAND nice -n 10 ${python} ${ARGN})
-    set_tests_properties(acceptance/${test} PROPERTIES PROCESSORS 2 COST 10)
+    set(pool waiting)
   endif()
-  if(name IN_LIST extended_tests)
+  set(cost 10)
+  if(name IN_LIST long_tests)
+    set(cost 300)
+  endif()
+  set(fixtures emulator)
+  foreach(fixture packages last_release)
+    if(name IN_LIST ${fixture}_tests)
+      list(APPEND fixtures ${fixture})
+    endif()
+  endforeach()
+  terrace_test(acceptance/${test} ${pool} ${cost} ${python} ${ARGN})
+  set_tests_properties(acceptance/${test} PROPERTIES FIXTURES_REQUIRED "${fixtures}" TIMEOUT ${timeout})
+  set_property(TEST acceptance/${test} APPEND PROPERTY ENVIRONMENT ${emulator_port})
+  if(NOT test IN_LIST quick_tests)
     set_tests_properties(acceptance/${test} PROPERTIES LABELS extended)
   endif()
-  if(name IN_LIST long_tests)
-    set_tests_properties(acceptance/${test} PROPERTIES COST 200)
-  elseif(name IN_LIST first_tests)
-    set_tests_properties(acceptance/${test} PROPERTIES COST 400)
-  endif()
-  # With the developer's SSL_CERT_DIR, each of the thousands of commands would read that folder.
-  set_tests_properties(acceptance/${test} PROPERTIES ENVIRONMENT_MODIFICATION SSL_CERT_DIR=unset:
-    ENVIRONMENT "${environment}" FIXTURES_REQUIRED emulator TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
 endfunction()
 
 function(acceptance_cases name script)

@@ -96,7 +96,7 @@ class Program:
 
 
 def find_terrace() -> Program:
-    command = pathlib.Path(os.environ.get("TERRACE", ROOT / "build" / "dev" / "terrace")).resolve()
+    command = pathlib.Path(os.environ.get("TERRACE", ROOT / "build" / "release" / "terrace")).resolve()
     # The user's CLI configuration may name hashicorp/aws, and terrace would run that instead of its built-in provider.
     return Program("terrace", command, pathlib.Path(os.devnull))
 

@@ -12,14 +12,14 @@
 namespace terrace::aws {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 using testing::HasSubstr;
 
 struct EndpointTest : testing::Test {
   Models models;
   Partitions partitions;
   EndpointOptions options;
-  Json context = Json::object();
+  OrderedJson context = OrderedJson::object();
 
   EndpointTest() { options.region = "eu-central-1"; }
   Result<Endpoint, std::string> resolve(const char* service) {
@@ -110,8 +110,8 @@ TEST_F(EndpointTest, EvaluatesRulesAsBotocore) {
   std::ifstream file("tests/golden/aws/endpoints.jsonl");
   int cases = 0;
   for (std::string line; std::getline(file, line); ++cases) {
-    Json item = Json::parse(line);
-    const Json& expected = item["expected"];
+    OrderedJson item = OrderedJson::parse(line);
+    const OrderedJson& expected = item["expected"];
     const ServiceModel* model = models.service(item["service"].get<std::string>());
     ASSERT_NE(model, nullptr) << line;
     auto found = evaluate_endpoint_rules(*model->endpoint_rules, item["params"], partitions);
@@ -123,8 +123,8 @@ TEST_F(EndpointTest, EvaluatesRulesAsBotocore) {
     ASSERT_TRUE(found.ok()) << line << found.error();
     EXPECT_EQ(found->at("url"), expected["url"]) << line;
     // Order does not matter here.
-    nlohmann::json schemes = found->value(Json::json_pointer("/properties/authSchemes"), Json());
-    EXPECT_EQ(schemes, nlohmann::json(expected.value("auth_schemes", Json()))) << line;
+    nlohmann::json schemes = found->value(OrderedJson::json_pointer("/properties/authSchemes"), OrderedJson());
+    EXPECT_EQ(schemes, nlohmann::json(expected.value("auth_schemes", OrderedJson()))) << line;
   }
   EXPECT_GT(cases, 200);
 }
@@ -132,10 +132,10 @@ TEST_F(EndpointTest, EvaluatesRulesAsBotocore) {
 TEST_F(EndpointTest, TakesFromACallWhatTheRulesAskFor) {
   const Operation& put = *models.service("s3")->operation("PutObject");
   EXPECT_EQ(endpoint_context(put, {{"Bucket", "b"}, {"Key", "k"}, {"Body", "x"}}),
-            Json({{"Bucket", "b"}, {"Key", "k"}}));
+            OrderedJson({{"Bucket", "b"}, {"Key", "k"}}));
   const Operation& create = *models.service("s3")->operation("CreateBucket");
   EXPECT_EQ(endpoint_context(create, {{"Bucket", "b"}}),
-            Json({{"DisableAccessPoints", true}, {"UseS3ExpressControlEndpoint", true}, {"Bucket", "b"}}));
+            OrderedJson({{"DisableAccessPoints", true}, {"UseS3ExpressControlEndpoint", true}, {"Bucket", "b"}}));
 }
 
 TEST_F(EndpointTest, SaysWhatIsWrong) {

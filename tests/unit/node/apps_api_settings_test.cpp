@@ -1,5 +1,5 @@
 // Tests the way of the settings that `docker stack deploy` drops, from a Compose file to a service's Spec.
-// tests/lab/settings_labs.py shows what Docker does with them.
+// tests/lab/version_labs.py shows what Docker does with them.
 #include "node/apps/deploy/api_settings.h"
 
 #include <gtest/gtest.h>

@@ -16,11 +16,11 @@ namespace {
 using Json = nlohmann::json;
 using ::testing::HasSubstr;
 
-constexpr Duration kNow = std::chrono::seconds(1'700'000'000);
+constexpr Duration kCapacityNow = std::chrono::seconds(1'700'000'000);
 constexpr int64_t kGiB = 1LL << 30;
 
 // A cluster of workers of 4 GiB.
-struct World {
+struct CapacityWorld {
   DockerView docker;
 
   void worker(const std::string& id, const std::string& role = "worker") {
@@ -47,50 +47,50 @@ struct World {
     docker.tasks.push_back(
         {{"ServiceID", service},
          {"DesiredState", "running"},
-         {"CreatedAt", rfc3339(kNow - std::chrono::seconds(seconds))},
-         {"Status", {{"State", "pending"}, {"Err", "no suitable node"}, {"Timestamp", rfc3339(kNow)}}}});
+         {"CreatedAt", rfc3339(kCapacityNow - std::chrono::seconds(seconds))},
+         {"Status", {{"State", "pending"}, {"Err", "no suitable node"}, {"Timestamp", rfc3339(kCapacityNow)}}}});
   }
 };
 
 TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
-  World world;
+  CapacityWorld world;
   world.worker("a");
   world.service("web", 2 * kGiB);
   for (int i = 0; i < 3; ++i) world.waits("web");
-  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 2U);
-  EXPECT_EQ(missing_workers(world.docker, kNow).why, "shop_web cannot be scheduled: no suitable node");
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 2U);
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).why, "shop_web cannot be scheduled: no suitable node");
   world.docker.nodes = Json::array();
-  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U) << "nothing is known of their size";
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U) << "nothing is known of their size";
   world.docker.services[0]["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.platform.os == linux"};
-  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U);
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U);
 }
 
 TEST(AppsCapacity, GrowsFromNoWorkersForEitherArchitecture) {
   for (const char* constraint : {"node.platform.arch != x86_64", "node.platform.arch != aarch64",
                                  "node.platform.arch == x86_64", "node.platform.arch == aarch64"}) {
-    World world;
+    CapacityWorld world;
     world.service("web", kGiB)["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {constraint};
     world.waits("web");
-    EXPECT_EQ(missing_workers(world.docker, kNow).workers, 1U) << constraint;
+    EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U) << constraint;
   }
 }
 
 TEST(AppsCapacity, DoesNotGrowWhereThatWouldNotHelp) {
-  World world;
+  CapacityWorld world;
   world.worker("a");
   world.service("web", kGiB);
   world.waits("web", 30);
-  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 0U) << "for a minute it may find one";
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 0U) << "for a minute it may find one";
   world.docker.tasks = Json::array();
   world.service("huge", 5 * kGiB);
   world.waits("huge");
   world.service("ci", kGiB)["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.role == admiral"};
   world.waits("ci");
-  EXPECT_EQ(missing_workers(world.docker, kNow).workers, 0U);
+  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 0U);
 }
 
 TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
-  World world;
+  CapacityWorld world;
   for (const char* id : {"a", "b", "c"}) world.worker(id);
   world.worker("admiral", "admiral");
   world.service("one", 2 * kGiB);
@@ -106,7 +106,7 @@ TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
 }
 
 TEST(AppsCapacity, KeepsAWorkerWhoseTasksCannotSafelyMove) {
-  World world;
+  CapacityWorld world;
   world.worker("a");
   world.worker("b");
   EXPECT_EQ(spare_worker(world.docker, {}), "i-a");
@@ -146,7 +146,7 @@ class WorkerGroupTest : public testing::Test {
     EXPECT_TRUE(done.ok()) << done.error().message;
   }
 
-  VirtualClock clock_{kNow};
+  VirtualClock clock_{kCapacityNow};
   VirtualWaiter waiter_{clock_};
   Loop loop_{clock_, &waiter_};
   test::ScriptedNetwork network_;
@@ -160,7 +160,7 @@ class WorkerGroupTest : public testing::Test {
   Task<Result<NodeVolumes>> read_volumes() { co_return remembered_; }
   NodeVolumes remembered_;
   WorkerGroup workers_{client_, groups_, clock_, "harbor-worker", [this] { return read_volumes(); }, log_};
-  World world_;
+  CapacityWorld world_;
   std::string group_ =
       "<R><DescribeAutoScalingGroupsResult><AutoScalingGroups><member><MinSize>1</MinSize><MaxSize>3</MaxSize>"
       "<AutoScalingGroupName>harbor-worker</AutoScalingGroupName>"

@@ -23,25 +23,25 @@ FileReader folder_with(AppFiles files) {
 }
 
 // Returns a folder whose service web has `settings`. `rest` follows that service.
-AppFiles web_with(const std::string& settings, const std::string& rest = "", AppFiles files = {}) {
+AppFiles web_service_with(const std::string& settings, const std::string& rest = "", AppFiles files = {}) {
   files["compose.yaml"] = fmt::format("services:\n  web: {{image: a, {}}}\n{}", settings, rest);
   return files;
 }
 
-Result<AppPackage, AppProblem> packaged(const AppFiles& files, const std::string& file = "") {
+Result<AppPackage, AppProblem> packaged_project(const AppFiles& files, const std::string& file = "") {
   return package_application("shop", folder_with(files), {{"TERRACE_REGION", "eu-west-1"}}, file);
 }
 
 // Returns "refused: " with the error, or the warnings.
 std::string outcome_of(const AppFiles& files) {
-  const Result<AppPackage, AppProblem> package = packaged(files);
+  const Result<AppPackage, AppProblem> package = packaged_project(files);
   if (!package.ok()) return "refused: " + package.error().summary + ". " + package.error().detail;
   const auto secrets = read_secret_values(*package, folder_with(files));
   return secrets.ok() ? joined(package->warnings, "\n") : "refused: " + secrets.error().summary;
 }
 
 Json web_of(const AppFiles& files) {
-  const Result<AppPackage, AppProblem> package = packaged(files);
+  const Result<AppPackage, AppProblem> package = packaged_project(files);
   return package.ok() ? package->composition.document["services"]["web"] : Json(outcome_of(files));
 }
 
@@ -51,7 +51,7 @@ void expect_refusals(const std::vector<std::pair<AppFiles, std::string>>& cases)
 }
 
 TEST(AppsPackage, HoldsOneComposeFileAndTheConfigs) {
-  const auto package = packaged(web_with(
+  const auto package = packaged_project(web_service_with(
       "env_file: web.env, environment: {COST: $$5, R: $TERRACE_REGION}, configs: [page], secrets: [a, b]",
       "configs: {page: {file: page.html}}\nsecrets: {a: {file: a.txt}, b: {environment: B}}",
       {{".env", "B=very-secret"}, {"web.env", "A='x\ny'"}, {"page.html", "<p>$x"}, {"compose.override.yaml", "{}"}}));
@@ -68,90 +68,98 @@ TEST(AppsPackage, HoldsOneComposeFileAndTheConfigs) {
 }
 
 TEST(AppsPackage, ReadsANamedFileAlone) {
-  const AppFiles files = web_with("", "", {{"compose.override.yaml", "services: {web: {image: b}}"}});
+  const AppFiles files = web_service_with("", "", {{"compose.override.yaml", "services: {web: {image: b}}"}});
   EXPECT_EQ(web_of(files)["image"], "b");
-  const auto alone = packaged(files, "compose.yaml");
+  const auto alone = packaged_project(files, "compose.yaml");
   EXPECT_EQ(alone->composition.document["services"]["web"]["image"], "a");
   EXPECT_THAT(alone->warnings, testing::ElementsAre(HasSubstr("compose.override.yaml is not used")));
 }
 
 TEST(AppsPackage, NeedsOnlyTheVariablesThatAreDeployed) {
-  const AppFiles files = web_with("build: {args: [\"A=${A:?}\"]}, user: $B, x-mine: $C",
-                                  "  debug: {image: '${D:?}', profiles: [d], ports: ['$E:80'], configs: [c]}\n"
-                                  "configs: {c: {file: none}}",
-                                  {{".env", "F=$G\n"}, {"compose.override.yaml", "services: {web: {user: me}}"}});
+  const AppFiles files =
+      web_service_with("build: {args: [\"A=${A:?}\"]}, user: $B, x-mine: $C",
+                       "  debug: {image: '${D:?}', profiles: [d], ports: ['$E:80'], configs: [c]}\n"
+                       "configs: {c: {file: none}}",
+                       {{".env", "F=$G\n"}, {"compose.override.yaml", "services: {web: {user: me}}"}});
   EXPECT_EQ(web_of(files)["user"], "me");
   for (const char* settings : {"user: $G", "user: $F", "ports: ['${G}:80']", "environment: [$G]", "scale: $G",
                                "env_file: $G", "networks: [$G]", "extends: $G", "profiles: [$G]", "volumes: ['$G:/a']"})
-    EXPECT_THAT(outcome_of(web_with(settings, "", {{".env", "F=$G\n"}})), HasSubstr("shop needs ${G}")) << settings;
+    EXPECT_THAT(outcome_of(web_service_with(settings, "", {{".env", "F=$G\n"}})), HasSubstr("shop needs ${G}"))
+        << settings;
 }
 
 // docs/differences.md lists these.
 TEST(AppsPackage, KeepsWhatComposeDamages) {
-  EXPECT_EQ(web_of(web_with("environment: {A: 1.10, B: 0440, C: '${S:-{{.Task.Slot}}}', D: '${S:-{}} ${U:-{}}'}", "",
-                            {{".env", "U=\nS=s"}}))["environment"],
-            Json({{"A", "1.10"}, {"B", "0440"}, {"C", "s"}, {"D", "s {}"}}));
-  EXPECT_EQ(web_of(web_with("user: $B", "", {{".env", "A=1\rB=2\r"}}))["user"], "2");
   EXPECT_EQ(
-      web_of(web_with("environment: [A=1, B=2]", "",
-                      {{"compose.override.yaml", "services: {web: {environment: {A: !reset null}}}"}}))["environment"],
-      Json({{"B", "2"}}));
+      web_of(web_service_with("environment: {A: 1.10, B: 0440, C: '${S:-{{.Task.Slot}}}', D: '${S:-{}} ${U:-{}}'}", "",
+                              {{".env", "U=\nS=s"}}))["environment"],
+      Json({{"A", "1.10"}, {"B", "0440"}, {"C", "s"}, {"D", "s {}"}}));
+  EXPECT_EQ(web_of(web_service_with("user: $B", "", {{".env", "A=1\rB=2\r"}}))["user"], "2");
+  EXPECT_EQ(web_of(web_service_with(
+                "environment: [A=1, B=2]", "",
+                {{"compose.override.yaml", "services: {web: {environment: {A: !reset null}}}"}}))["environment"],
+            Json({{"B", "2"}}));
 }
 
 TEST(AppsPackage, TranslatesForSwarmMode) {
   const auto expect = [](const AppFiles& files, const char* key, const char* expected) {
     EXPECT_EQ(web_of(files)[key], Json::parse(expected)) << files.at("compose.yaml");
   };
-  expect(web_with("tmpfs: [/a, '/b:size=1k,ro'], shm_size: 1m"), "volumes", R"([{"type": "tmpfs", "target": "/a"},
+  expect(web_service_with("tmpfs: [/a, '/b:size=1k,ro'], shm_size: 1m"), "volumes",
+         R"([{"type": "tmpfs", "target": "/a"},
       {"type": "tmpfs", "target": "/b", "read_only": true, "tmpfs": {"size": 1024}},
       {"type": "tmpfs", "target": "/dev/shm", "tmpfs": {"size": 1048576}}])");
-  expect(web_with("ports: [{target: 80, published: 8000-8001}, '127.0.0.1:53:53/udp', '[::1]:53:53/udp', 2379]"),
-         "ports", R"(["8000:80", "8001:80", "53:53/udp", "2379"])");
-  expect(web_with("ports: ['8022:22', '2379:2379/udp']"), "ports", R"(["8022:22", "2379:2379/udp"])");
-  expect(web_with("entrypoint: [], command: sh -c 'a b'"), "entrypoint", R"(["sh", "-c", "a b"])");
-  expect(web_with("environment: {A: '{{x}}', B: '{{.Task.Slot}}'}"), "environment",
+  expect(
+      web_service_with("ports: [{target: 80, published: 8000-8001}, '127.0.0.1:53:53/udp', '[::1]:53:53/udp', 2379]"),
+      "ports", R"(["8000:80", "8001:80", "53:53/udp", "2379"])");
+  expect(web_service_with("ports: ['8022:22', '2379:2379/udp']"), "ports", R"(["8022:22", "2379:2379/udp"])");
+  expect(web_service_with("entrypoint: [], command: sh -c 'a b'"), "entrypoint", R"(["sh", "-c", "a b"])");
+  expect(web_service_with("environment: {A: '{{x}}', B: '{{.Task.Slot}}'}"), "environment",
          R"({"A": "{{\"{{\"}}x}}", "B": "{{.Task.Slot}}"})");
-  expect(web_with("security_opt: ['label:disable', no-new-privileges, seccomp=a.json]"), "security_opt",
+  expect(web_service_with("security_opt: ['label:disable', no-new-privileges, seccomp=a.json]"), "security_opt",
          R"(["label:disable", "no-new-privileges"])");
-  expect(web_with("network_mode: host"), "networks", R"(["host"])");
-  expect(web_with("restart: 'on-failure:3', scale: 2, mem_limit: 1g"), "deploy", R"({"labels": {}, "replicas": 2,
+  expect(web_service_with("network_mode: host"), "networks", R"(["host"])");
+  expect(web_service_with("restart: 'on-failure:3', scale: 2, mem_limit: 1g"), "deploy",
+         R"({"labels": {}, "replicas": 2,
       "restart_policy": {"condition": "on-failure", "max_attempts": 3}, "resources": {"limits": {"memory": "1g"}}})");
-  expect(web_with("", "  app: {image: b, depends_on: {web: {condition: service_completed_successfully}}}"), "deploy",
-         R"({"labels": {"terrace.migration": "0"}, "restart_policy": {"condition": "on-failure"}})");
-  const auto plain = packaged(web_with("", "networks: {default: {driver_opts: {encrypted: false}}}"));
+  expect(web_service_with("", "  app: {image: b, depends_on: {web: {condition: service_completed_successfully}}}"),
+         "deploy", R"({"labels": {"terrace.migration": "0"}, "restart_policy": {"condition": "on-failure"}})");
+  const auto plain = packaged_project(web_service_with("", "networks: {default: {driver_opts: {encrypted: false}}}"));
   EXPECT_EQ(plain->composition.document["networks"]["default"]["driver_opts"], Json::object());
 }
 
 TEST(AppsPackage, WarnsOfWhatChanges) {
   const std::vector<std::pair<AppFiles, std::string>> cases = {
-      {web_with("build: ."), "web runs a as it was pushed"},
-      {web_with("privileged: true, pid: host"), "web runs without pid, privileged, which"},
-      {web_with("networks: {default: {ipv4_address: 10.0.0.9}}"), "without networks.ipv4_address"},
-      {web_with("environment: {DB_PASSWORD: x}"), "web has DB_PASSWORD in its environment"},
-      {web_with("environment: [NONE]"), "web runs without NONE, which .env does not set"},
-      {web_with("env_file: [{path: ../x.env, required: false}]"), "web runs without ../x.env"},
-      {web_with("restart: 'no'"), "web is never restarted"},
-      {web_with("deploy: {restart_policy: {condition: none}}"), "web is never restarted"},
-      {web_with("command: a && b"), "only up to the first shell operator"},
-      {web_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 at every address"},
-      {web_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 at every address"},
-      {web_with("container_name: www"), "Other services reach web by the name web, not by www."},
-      {web_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "while that node is down: /b of web, data."},
-      {web_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
-      {web_with("volumes: ['/var/run/docker.sock:/s']"), "root access to its node"},
-      {web_with("tmpfs: '/a:uid=1'"), "without the tmpfs option uid=1"},
-      {web_with("volumes: [{type: bind, source: /a, target: /b, bind: {recursive: readonly}}]"), "without recursive"},
-      {web_with("security_opt: [seccomp=a.json]"), "without the security_opt seccomp=a.json"},
-      {web_with("networks: [p]", "networks: {p: {external: true}}"), "must define it, with name: p."},
-      {web_with("", "networks: {p: {name: proxy}}"), "The network p is not created"},
-      {web_with("deploy: {placement: {constraints: [node.labels.disk == ssd]}}"), "web waits for a node with"},
-      {web_with("", "name: other"), "The application is called shop"},
-      {web_with("", "", {{"docker-compose.yml", ""}}), "docker-compose.yml is not used"}};
+      {web_service_with("build: ."), "web runs a as it was pushed"},
+      {web_service_with("privileged: true, pid: host"), "web runs without pid, privileged, which"},
+      {web_service_with("networks: {default: {ipv4_address: 10.0.0.9}}"), "without networks.ipv4_address"},
+      {web_service_with("environment: {DB_PASSWORD: x}"), "web has DB_PASSWORD in its environment"},
+      {web_service_with("environment: [NONE]"), "web runs without NONE, which .env does not set"},
+      {web_service_with("env_file: [{path: ../x.env, required: false}]"), "web runs without ../x.env"},
+      {web_service_with("restart: 'no'"), "web is never restarted"},
+      {web_service_with("deploy: {restart_policy: {condition: none}}"), "web is never restarted"},
+      {web_service_with("command: a && b"), "only up to the first shell operator"},
+      {web_service_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "listens on a port for 80 at every address"},
+      {web_service_with("ports: ['127.0.0.1:81:80']"), "listens on port 81 at every address"},
+      {web_service_with("container_name: www"), "Other services reach web by the name web, not by www."},
+      {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"), "while that node is down: /b of web, data."},
+      {web_service_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
+      {web_service_with("volumes: ['/var/run/docker.sock:/s']"), "root access to its node"},
+      {web_service_with("tmpfs: '/a:uid=1'"), "without the tmpfs option uid=1"},
+      {web_service_with("volumes: [{type: bind, source: /a, target: /b, bind: {recursive: readonly}}]"),
+       "without recursive"},
+      {web_service_with("security_opt: [seccomp=a.json]"), "without the security_opt seccomp=a.json"},
+      {web_service_with("networks: [p]", "networks: {p: {external: true}}"), "must define it, with name: p."},
+      {web_service_with("", "networks: {p: {name: proxy}}"), "The network p is not created"},
+      {web_service_with("deploy: {placement: {constraints: [node.labels.disk == ssd]}}"), "web waits for a node with"},
+      {web_service_with("", "name: other"), "The application is called shop"},
+      {web_service_with("", "", {{"docker-compose.yml", ""}}), "docker-compose.yml is not used"}};
   for (const auto& [files, warning] : cases)
     EXPECT_THAT(outcome_of(files), testing::AllOf(HasSubstr(warning), Not(HasSubstr("refused"))));
-  EXPECT_EQ(outcome_of(web_with("privileged: false, volumes: ['d:/a'], restart: always, x-a: 1, deploy: {x-b: 1}",
-                                "volumes: {d: {driver_opts: {type: nfs}}}")),
-            "");
+  EXPECT_EQ(
+      outcome_of(web_service_with("privileged: false, volumes: ['d:/a'], restart: always, x-a: 1, deploy: {x-b: 1}",
+                                  "volumes: {d: {driver_opts: {type: nfs}}}")),
+      "");
 }
 
 TEST(AppsPackage, RefusesThePortsOfNodesHoweverTheyAreWritten) {
@@ -169,7 +177,7 @@ TEST(AppsPackage, RefusesThePortsOfNodesHoweverTheyAreWritten) {
           "'{3}-{0}:80/{1}'", "'${{P:-{0}}}:80/{1}'", "{{target: 80, published: {0}, protocol: {1}}}",
           "{{target: 80, published: '{3}-{0}', protocol: {2}, mode: host}}"}) {
       const std::string entry = fmt::format(fmt::runtime(form), port, protocol, ascii_upper(protocol), port - 1);
-      EXPECT_THAT(outcome_of(web_with("ports: [" + entry + "]")), HasSubstr("refused: web can't publish port"))
+      EXPECT_THAT(outcome_of(web_service_with("ports: [" + entry + "]")), HasSubstr("refused: web can't publish port"))
           << entry;
     }
   }
@@ -177,7 +185,7 @@ TEST(AppsPackage, RefusesThePortsOfNodesHoweverTheyAreWritten) {
 
 TEST(AppsPackage, RefusesWhatCannotRun) {
   const auto constrained = [](const std::string& constraint) {
-    return web_with("deploy: {placement: {constraints: ['" + constraint + "']}}");
+    return web_service_with("deploy: {placement: {constraints: ['" + constraint + "']}}");
   };
   expect_refusals(
       {{{}, "No Compose file found"},
@@ -186,33 +194,34 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
        {{{"compose.yaml", "services: {web: {image: 'A:'}}"}}, "web has the invalid image"},
        {{{"compose.yaml", "services: {a.b: {image: a}}"}}, "Invalid service name"},
        {{{"compose.yaml", "{services: {}},"}}, "line 1, column 15: unexpected text"},
-       {web_with("profiles: [live]"), "shop has no service to run"},
-       {web_with("enviroment: {}"), "under services.web. Did you mean \"environment\"?"},
-       {web_with("deploy: {replicas: many}"), "Invalid services.web.deploy.replicas. It must be a whole"},
-       {web_with("user: !secret x"), "neither !reset nor !override"},
-       {web_with("deploy: {mode: global, replicas: 2}"), "both mode: global and replicas"},
-       {web_with("mem_limit: 512"), "Add a unit"},
-       {web_with("volumes: ['cache:/c']"), "web uses the volume cache, which is not defined"},
-       {web_with("networks: [n]"), "the network n, which"},
-       {web_with("configs: [c]"), "the config c, which"},
-       {web_with("secrets: [s]"), "the secret s, which"},
-       {web_with("depends_on: [db]"), "web depends on db, which is not defined"},
-       {web_with("links: ['db:x']"), "web depends on db, which is not defined"},
-       {web_with("depends_on: [db]", "  db: {image: b, profiles: [p]}"), "db, which is skipped"},
-       {web_with("ports: ['80:80']", "  db: {image: b, ports: ['80:81']}"), "Both db and web publish"},
-       {web_with("volumes: ['./data:/d']"), "web mounts ./data from this machine"},
-       {web_with("volumes: ['C:\\data:/d']"), "from this machine"},
-       {web_with("volumes: [{type: bind, source: data, target: /d}]"), "web mounts data from this machine"},
-       {web_with("volumes: [{type: volume, target: /d, volume: {subpath: a}}]"), "without a name"},
-       {web_with("volumes: [{type: volume, source: d, target: /d, volume: {subpath: a/../..}}]", "volumes: {d: }"),
+       {web_service_with("profiles: [live]"), "shop has no service to run"},
+       {web_service_with("enviroment: {}"), "under services.web. Did you mean \"environment\"?"},
+       {web_service_with("deploy: {replicas: many}"), "Invalid services.web.deploy.replicas. It must be a whole"},
+       {web_service_with("user: !secret x"), "neither !reset nor !override"},
+       {web_service_with("deploy: {mode: global, replicas: 2}"), "both mode: global and replicas"},
+       {web_service_with("mem_limit: 512"), "Add a unit"},
+       {web_service_with("volumes: ['cache:/c']"), "web uses the volume cache, which is not defined"},
+       {web_service_with("networks: [n]"), "the network n, which"},
+       {web_service_with("configs: [c]"), "the config c, which"},
+       {web_service_with("secrets: [s]"), "the secret s, which"},
+       {web_service_with("depends_on: [db]"), "web depends on db, which is not defined"},
+       {web_service_with("links: ['db:x']"), "web depends on db, which is not defined"},
+       {web_service_with("depends_on: [db]", "  db: {image: b, profiles: [p]}"), "db, which is skipped"},
+       {web_service_with("ports: ['80:80']", "  db: {image: b, ports: ['80:81']}"), "Both db and web publish"},
+       {web_service_with("volumes: ['./data:/d']"), "web mounts ./data from this machine"},
+       {web_service_with("volumes: ['C:\\data:/d']"), "from this machine"},
+       {web_service_with("volumes: [{type: bind, source: data, target: /d}]"), "web mounts data from this machine"},
+       {web_service_with("volumes: [{type: volume, target: /d, volume: {subpath: a}}]"), "without a name"},
+       {web_service_with("volumes: [{type: volume, source: d, target: /d, volume: {subpath: a/../..}}]",
+                         "volumes: {d: }"),
         "web has the invalid subpath"},
-       {web_with("volumes_from: [db]"), "web can't use volumes_from"},
-       {web_with("", "networks: {n: {driver_opts: {encrypted: ''}}}"), "Encrypted networks do not work"},
-       {web_with("", "configs: {c: {environment: TEXT}}"), "The config c needs ${TEXT}"},
-       {web_with("extends: web"), "\"extends\" has a cycle"},
-       {web_with("", "include: [compose.yaml]"), "\"include\" has a cycle"},
-       {web_with("", "", {{".env", "A=1\nB='x\n"}}), "line 2 has a quote that is not closed"},
-       {web_with("", "", {{".env", "A=caf\xE9"}}), "line 1 is not in UTF-8"},
+       {web_service_with("volumes_from: [db]"), "web can't use volumes_from"},
+       {web_service_with("", "networks: {n: {driver_opts: {encrypted: ''}}}"), "Encrypted networks do not work"},
+       {web_service_with("", "configs: {c: {environment: TEXT}}"), "The config c needs ${TEXT}"},
+       {web_service_with("extends: web"), "\"extends\" has a cycle"},
+       {web_service_with("", "include: [compose.yaml]"), "\"include\" has a cycle"},
+       {web_service_with("", "", {{".env", "A=1\nB='x\n"}}), "line 2 has a quote that is not closed"},
+       {web_service_with("", "", {{".env", "A=caf\xE9"}}), "line 1 is not in UTF-8"},
        {constrained("node.role == manager"), "web cannot run on any node"},
        {constrained("Node.Role==Manager"), "web cannot run on any node"},
        {constrained("node.role != worker"), "web cannot run on any node"},
@@ -223,29 +232,29 @@ TEST(AppsPackage, RefusesWhatCannotRun) {
 
 TEST(AppsPackage, RefusesFilesOutsideOfTheFolder) {
   const std::string outside = "../x, which is not in its folder";
-  expect_refusals({{web_with("env_file: ../x"), outside},
-                   {web_with("label_file: ../x"), outside},
-                   {web_with("extends: {file: ../x, service: a}"), outside},
-                   {web_with("", "include: [../x]"), outside},
-                   {web_with("", "include: [{path: a/b.yaml, env_file: ../x}]"), outside},
-                   {web_with("", "configs: {c: {file: a/../../x}}"), outside},
-                   {web_with("", "secrets: {s: {file: ../x}}"), outside},
-                   {web_with("", "", {{".env", "COMPOSE_FILE=compose.yaml:../x"}}), outside}});
+  expect_refusals({{web_service_with("env_file: ../x"), outside},
+                   {web_service_with("label_file: ../x"), outside},
+                   {web_service_with("extends: {file: ../x, service: a}"), outside},
+                   {web_service_with("", "include: [../x]"), outside},
+                   {web_service_with("", "include: [{path: a/b.yaml, env_file: ../x}]"), outside},
+                   {web_service_with("", "configs: {c: {file: a/../../x}}"), outside},
+                   {web_service_with("", "secrets: {s: {file: ../x}}"), outside},
+                   {web_service_with("", "", {{".env", "COMPOSE_FILE=compose.yaml:../x"}}), outside}});
 }
 
 TEST(AppsPackage, RefusesASecretThatWouldBeExposedOrDamaged) {
   const std::string in_clear = "The secret s would be stored unencrypted";
   const std::string from_variable = "secrets: {s: {environment: S}}", from_file = "secrets: {s: {file: s}}";
   const AppFiles dot_env = {{".env", "S=1\nURL=x:$S\n"}};
-  expect_refusals({{web_with("", "secrets: {s: {file: ./.env}}", dot_env), in_clear},
-                   {web_with("env_file: s", from_file, {{"s", "A=1"}}), in_clear},
-                   {web_with("", from_file + "\nconfigs: {c: {file: t}}", {{"s", "1"}, {"t", "1"}}), in_clear},
-                   {web_with("env_file: .env", from_variable, {{".env", "S=1"}}), in_clear},
-                   {web_with("environment: [S]", from_variable, {{".env", "S=1"}}), in_clear},
-                   {web_with("user: $URL", from_variable, dot_env), in_clear},
-                   {web_with("", from_file, {{"s", "\x30\x82\xFF"}}), "The secret s is not text"},
-                   {web_with("", from_file, {{"s", ""}}), "The secret s is empty"},
-                   {web_with("", from_file, {{"s", std::string(4097, 'x')}}), "The secret s is too large"}});
+  expect_refusals({{web_service_with("", "secrets: {s: {file: ./.env}}", dot_env), in_clear},
+                   {web_service_with("env_file: s", from_file, {{"s", "A=1"}}), in_clear},
+                   {web_service_with("", from_file + "\nconfigs: {c: {file: t}}", {{"s", "1"}, {"t", "1"}}), in_clear},
+                   {web_service_with("env_file: .env", from_variable, {{".env", "S=1"}}), in_clear},
+                   {web_service_with("environment: [S]", from_variable, {{".env", "S=1"}}), in_clear},
+                   {web_service_with("user: $URL", from_variable, dot_env), in_clear},
+                   {web_service_with("", from_file, {{"s", "\x30\x82\xFF"}}), "The secret s is not text"},
+                   {web_service_with("", from_file, {{"s", ""}}), "The secret s is empty"},
+                   {web_service_with("", from_file, {{"s", std::string(4097, 'x')}}), "The secret s is too large"}});
 }
 
 TEST(AppsPackage, LimitsEveryKindOfExpansion) {
@@ -256,22 +265,23 @@ TEST(AppsPackage, LimitsEveryKindOfExpansion) {
     return text;
   };
   const std::string text = large.substr(0, 20000);
-  AppFiles includes = web_with("", "include: [30]", {{"0", "{}"}});
+  AppFiles includes = web_service_with("", "include: [30]", {{"0", "{}"}});
   for (int i = 1; i <= 30; ++i) includes[std::to_string(i)] = fmt::format("include: [{0}, {0}]", i - 1);
   const std::string limit = "exceed the limit of 16 MiB";
   expect_refusals(
-      {{web_with("", "x-0: &a0 " + text + repeated("\nx-{0}: &a{0} [*a{1}, *a{1}]")), limit},
-       {web_with("", "", {{".env", "V0=" + text + repeated("\nV{0}=$V{1}$V{1}")}}),
+      {{web_service_with("", "x-0: &a0 " + text + repeated("\nx-{0}: &a{0} [*a{1}, *a{1}]")), limit},
+       {web_service_with("", "", {{".env", "V0=" + text + repeated("\nV{0}=$V{1}$V{1}")}}),
         "within the limit of 1048576 bytes"},
-       {web_with("command: [" + repeated("$V,") + "]", "", {{".env", "V='" + large + "'"}}), limit},
-       {web_with("", repeated("  s{0}: {{environment: [V]}}\n"), {{".env", "V='" + large + "'"}}), limit},
-       {web_with("user: $V", repeated("  s{0}: {{extends: web}}\n"), {{".env", "V='" + large + "'"}}), limit},
-       {web_with("", repeated("  s{0}: {{env_file: e}}\n"), {{"e", "#" + large}}), limit},
-       {web_with("", "configs:\n" + repeated("  c{0}: {{file: c}}\n"), {{"c", large}}), limit},
-       {web_with("ports: ['10000-65000:10000-65000', '10000-65000:10000-65000/udp']"), limit},
+       {web_service_with("command: [" + repeated("$V,") + "]", "", {{".env", "V='" + large + "'"}}), limit},
+       {web_service_with("", repeated("  s{0}: {{environment: [V]}}\n"), {{".env", "V='" + large + "'"}}), limit},
+       {web_service_with("user: $V", repeated("  s{0}: {{extends: web}}\n"), {{".env", "V='" + large + "'"}}), limit},
+       {web_service_with("", repeated("  s{0}: {{env_file: e}}\n"), {{"e", "#" + large}}), limit},
+       {web_service_with("", "configs:\n" + repeated("  c{0}: {{file: c}}\n"), {{"c", large}}), limit},
+       {web_service_with("ports: ['10000-65000:10000-65000', '10000-65000:10000-65000/udp']"), limit},
        {includes, limit},
-       {web_with("command: $V", "", {{".env", "V=" + joined(std::vector<std::string>(300000, "a"), " ")}}), limit},
-       {web_with("user: $V, hostname: $V", "", {{".env", "V='" + large + "'"}}), "and the limit is 1048576"}});
+       {web_service_with("command: $V", "", {{".env", "V=" + joined(std::vector<std::string>(300000, "a"), " ")}}),
+        limit},
+       {web_service_with("user: $V, hostname: $V", "", {{".env", "V='" + large + "'"}}), "and the limit is 1048576"}});
 }
 
 }  // namespace

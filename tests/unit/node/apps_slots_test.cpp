@@ -13,11 +13,11 @@ namespace terrace::node::slots_test {
 
 using Json = nlohmann::json;
 
-constexpr Duration kNow = std::chrono::seconds(1'700'000'000);
+constexpr Duration kSlotsNow = std::chrono::seconds(1'700'000'000);
 constexpr int kUpdateAge = 100;
 
 std::string ago(int seconds) {
-  return rfc3339(kNow - std::chrono::seconds(seconds));
+  return rfc3339(kSlotsNow - std::chrono::seconds(seconds));
 }
 
 // A service with two slots, whose old tasks run.
@@ -41,7 +41,7 @@ struct Service {
                        {"UpdatedAt", ago(60)},
                        {"UpdateStatus", update},
                        {"Spec", {{"Name", "shop_web"}, {"Labels", labels}, {"Mode", mode}}}};
-    return applications_in({Json::array({service}), tasks, Json::array()}, kNow).at("shop").at(0);
+    return applications_in({Json::array({service}), tasks, Json::array()}, kSlotsNow).at("shop").at(0);
   }
   bool is_global;
   std::vector<Json> tasks;

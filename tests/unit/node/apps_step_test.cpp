@@ -487,7 +487,7 @@ TEST(AppsRepository, RemovesDeletedFoldersUnlessAllAreDeleted) {
 
 // ---- Logs ----
 
-std::string frame(char stream, const std::string& text) {
+std::string log_frame(char stream, const std::string& text) {
   return std::string({stream, '\0', '\0', '\0', '\0', '\0', static_cast<char>(text.size() >> 8U),
                       static_cast<char>(text.size())}) +
          text;
@@ -495,10 +495,10 @@ std::string frame(char stream, const std::string& text) {
 
 TEST(AppsLogs, AreReadFromDockersFrames) {
   const std::string details = "com.docker.swarm.node.id=n1,com.docker.swarm.task.id=t1";
-  const std::string bytes = frame(1, "2026-01-01T00:00:00.000000002Z " + details + " hello  world\n") +
-                            frame(2, "2026-01-01T00:00:00.000000001Z com.docker.swarm.task.id=t9 \xFF\r\n");
+  const std::string bytes = log_frame(1, "2026-01-01T00:00:00.000000002Z " + details + " hello  world\n") +
+                            log_frame(2, "2026-01-01T00:00:00.000000001Z com.docker.swarm.task.id=t9 \xFF\r\n");
   const LogResponse read =
-      log_lines(bytes + frame(3, "Error grabbing logs: a node is down\n"), "web", {{"t1", "web.1"}});
+      log_lines(bytes + log_frame(3, "Error grabbing logs: a node is down\n"), "web", {{"t1", "web.1"}});
   EXPECT_EQ(read.error, "Error grabbing logs: a node is down");
   std::vector<LogLine> lines = read.lines;
   sort_and_truncate(&lines);
@@ -508,7 +508,7 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   EXPECT_EQ(from_text<LogResponse>(to_text(answer))->lines, lines);
   EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}).lines,
               ElementsAre(LogLine{"2026-01-01T00:00:00Z", "web", "from a terminal"}));
-  EXPECT_THAT(log_lines(frame(1, "cut").substr(0, 9), "web", {}).lines, testing::SizeIs(1));
+  EXPECT_THAT(log_lines(log_frame(1, "cut").substr(0, 9), "web", {}).lines, testing::SizeIs(1));
 }
 
 TEST(AppsLogs, DropTheOldestLinesAboveTheLimit) {

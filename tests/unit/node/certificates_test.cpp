@@ -7,7 +7,7 @@
 namespace terrace::node {
 namespace {
 
-constexpr std::chrono::seconds kHour = std::chrono::hours(1);
+constexpr std::chrono::seconds kOneHour = std::chrono::hours(1);
 
 class Certificates : public testing::Test {
  protected:
@@ -53,7 +53,7 @@ TEST_F(Certificates, ItIsDueAtHalfOfItsLifeAndValidToItsEnd) {
   EXPECT_TRUE(node_.due(&ca));
   EXPECT_TRUE(node_.due(nullptr));
   EXPECT_TRUE(node_.valid());
-  clock_.advance(kCertificateLife / 2 + kHour);
+  clock_.advance(kCertificateLife / 2 + kOneHour);
   EXPECT_FALSE(node_.valid());
   EXPECT_EQ(node_.left(), std::chrono::seconds(0));
 }

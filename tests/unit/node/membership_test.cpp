@@ -8,7 +8,7 @@
 namespace terrace::node {
 namespace {
 
-using Kind = Action::Kind;
+using ActionKind = Action::Kind;
 
 constexpr uint64_t kCluster = 0xc1;
 
@@ -66,26 +66,26 @@ Action decided(const View& view) {
 TEST(Membership, ReportsBeforeAnythingElse) {
   View view = node_two();
   view.reports.erase(view.reports.begin() + 1);
-  EXPECT_EQ(decided(view).kind, Kind::kReport);
+  EXPECT_EQ(decided(view).kind, ActionKind::kReport);
 }
 
 TEST(Membership, TheFirstOfTheWholeGroupSeeds) {
   View view = node_two();
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.me = "i-1";
   view.address = "10.0.0.1";
-  EXPECT_EQ(decided(view).kind, Kind::kSeed);
+  EXPECT_EQ(decided(view).kind, ActionKind::kSeed);
 }
 
 TEST(Membership, LeavesTheSwarmFirst) {
   View view = member_two();
   view.terminating = view.in_swarm = true;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.terminating_for = Policy{}.swarm_patience;
-  EXPECT_EQ(decided(view).kind, Kind::kRemove) << "it does not wait for ever";
+  EXPECT_EQ(decided(view).kind, ActionKind::kRemove) << "it does not wait for ever";
   view.terminating_for = Duration{0};
   view.in_swarm = false;
-  EXPECT_EQ(decided(view).kind, Kind::kRemove);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRemove);
 }
 
 TEST(Membership, WaitsForALateInstanceAndForItsReport) {
@@ -93,7 +93,7 @@ TEST(Membership, WaitsForALateInstanceAndForItsReport) {
   view.me = "i-1";
   view.address = "10.0.0.1";
   view.group->instances.pop_back();
-  EXPECT_EQ(decided(view), (Action{Kind::kWait, "", 0}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kWait, "", 0}));
   EXPECT_EQ(decided(view).why, "2 of 3 instances are running");
   view = node_two();
   view.me = "i-1";
@@ -107,24 +107,24 @@ TEST(Membership, NobodySeedsWhereSomebodyEverHadData) {
   view.me = "i-1";
   view.address = "10.0.0.1";
   view.reports.push_back({"i-0", "10.0.0.9", true, "t0"});
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, ASeedServesPrivatelyUntilTheMarkerNamesIt) {
   View view = with_data(node_two());
   view.record->phase = Phase::kSeeding;
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kStartPrivately);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStartPrivately);
   view.running = view.serves_privately = view.answers = true;
-  EXPECT_EQ(decided(view).kind, Kind::kCommit);
+  EXPECT_EQ(decided(view).kind, ActionKind::kCommit);
   view.marker = formed();
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kConfirm);
+  EXPECT_EQ(decided(view).kind, ActionKind::kConfirm);
   view.marker->token = "t2";
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kStop);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStop);
   view.running = false;
-  EXPECT_EQ(decided(view).kind, Kind::kPutAside);
+  EXPECT_EQ(decided(view).kind, ActionKind::kPutAside);
 }
 
 // Cut off right after that, it serves all the same: should the marker be lost, too, its report keeps the others from
@@ -135,10 +135,10 @@ TEST(Membership, ASeedTellsOfItsDataBeforeItServes) {
   view.reports[1] = report_of(view);
   EXPECT_FALSE(view.reports[1].has_data);
   view.marker = formed();
-  EXPECT_EQ(decided(view).kind, Kind::kReport);
+  EXPECT_EQ(decided(view).kind, ActionKind::kReport);
   view.reports[1] = report_of(view);
   EXPECT_TRUE(view.reports[1].has_data);
-  EXPECT_EQ(decided(view).kind, Kind::kConfirm);
+  EXPECT_EQ(decided(view).kind, ActionKind::kConfirm);
 }
 
 // Its cluster would be without any data, and nobody else may begin one.
@@ -148,17 +148,17 @@ TEST(Membership, ASeedThatIsToGoLeavesNoMarkerWithoutACluster) {
   view.reports[1] = report_of(view);
   view.terminating = true;
   view.marker = formed();
-  EXPECT_EQ(decided(view).kind, Kind::kReport);
+  EXPECT_EQ(decided(view).kind, ActionKind::kReport);
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kConfirm);
+  EXPECT_EQ(decided(view).kind, ActionKind::kConfirm);
   view.marker.reset();
   view.store_answers = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.terminating_for = Policy{}.leave_timeout;
-  EXPECT_EQ(decided(view).kind, Kind::kRelease);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRelease);
   view.terminating_for = Duration{0};
   view.record->cluster_id = 0;  // it never tried to write the marker
-  EXPECT_EQ(decided(view).kind, Kind::kRelease);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRelease);
 }
 
 TEST(Membership, ASeedGivesUpWhereAnotherClusterHasLostItsMarker) {
@@ -166,21 +166,21 @@ TEST(Membership, ASeedGivesUpWhereAnotherClusterHasLostItsMarker) {
   view.record->phase = Phase::kSeeding;
   view.reports[1] = report_of(view);
   view.reports[0].has_data = true;
-  EXPECT_EQ(decided(view).kind, Kind::kPutAside);
+  EXPECT_EQ(decided(view).kind, ActionKind::kPutAside);
 }
 
 TEST(Membership, JoinsAsALearnerAndIsPromoted) {
   View view = node_two();
   view.marker = formed();
   view.cluster = Cluster{kCluster, "10.0.0.1:2379", {voter(1, "i-1", "10.0.0.1")}};
-  EXPECT_EQ(decided(view).kind, Kind::kAddMe);
+  EXPECT_EQ(decided(view).kind, ActionKind::kAddMe);
   view.cluster->members.push_back(Member{2, "", "10.0.0.2", true, false});
   View added = with_data(view);
   added.has_data = false;
-  EXPECT_EQ(decided(added).kind, Kind::kJoin);
+  EXPECT_EQ(decided(added).kind, ActionKind::kJoin);
   View learner = with_data(view);
   learner.running = learner.answers = true;
-  EXPECT_EQ(decided(learner).kind, Kind::kPromoteMe);
+  EXPECT_EQ(decided(learner).kind, ActionKind::kPromoteMe);
 }
 
 TEST(Membership, ALearnerOfAnotherNodeComesFirst) {
@@ -194,9 +194,9 @@ TEST(Membership, WithoutAQuorumItStartsAndWaits) {
   View view = member_two();
   view.cluster.reset();
   view.running = view.answers = false;
-  EXPECT_EQ(decided(view).kind, Kind::kStart);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStart);
   view.running = true;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, WithoutAQuorumAndWithoutDataTheOperatorIsAwaited) {
@@ -204,7 +204,7 @@ TEST(Membership, WithoutAQuorumAndWithoutDataTheOperatorIsAwaited) {
   view.marker = formed();
   EXPECT_EQ(decided(view).why, "waiting for the cluster to respond");
   view.no_quorum_for = Policy{}.quorum_patience;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   EXPECT_NE(decided(view).why.find("terrace etcd restore"), std::string::npos);
   view.saw_forming = true;
   EXPECT_EQ(decided(view).why, "waiting for the cluster to respond");
@@ -216,7 +216,7 @@ TEST(Membership, AClusterOfAnotherIdIsNotBelieved) {
   View view = node_two();
   view.marker = formed();
   view.cluster = Cluster{kCluster + 1, "10.0.0.1:2379", {voter(1, "i-1", "10.0.0.1")}};
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, AWipedMemberRemovesItselfUnlessThatCostsTheQuorum) {
@@ -225,9 +225,9 @@ TEST(Membership, AWipedMemberRemovesItselfUnlessThatCostsTheQuorum) {
   view.record.reset();
   view.reports[1] = report_of(view);
   view.cluster->members[1].healthy = false;
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 2}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 2}));
   view.cluster->members[2].healthy = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, TheFormerOwnerOfThisAddressIsRemoved) {
@@ -235,15 +235,15 @@ TEST(Membership, TheFormerOwnerOfThisAddressIsRemoved) {
   view.marker = formed();
   view.cluster = Cluster{
       kCluster, "", {voter(1, "i-1", "10.0.0.1"), voter(7, "i-7", "10.0.0.2", false), voter(3, "i-3", "10.0.0.3")}};
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 7}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 7}));
 }
 
 TEST(Membership, ADeadMemberGoesOnlyWhenItsInstanceIsGone) {
   View view = member_two();
   view.cluster->members[2].healthy = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.gone = {"i-3"};
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 3}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 3}));
 }
 
 TEST(Membership, WaitsForADiskThatIsAway) {
@@ -253,21 +253,21 @@ TEST(Membership, WaitsForADiskThatIsAway) {
   view.record.reset();
   EXPECT_EQ(decided(view).why, "etcd's data cannot be read: Input/output error");
   view.terminating = true;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.terminating_for = Policy{}.leave_timeout;
-  EXPECT_EQ(decided(view).kind, Kind::kRelease);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRelease);
 }
 
 TEST(Membership, LeavesBeforeItGoesAndNotBelowQuorum) {
   View view = member_two();
   view.terminating = true;
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 2}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 2}));
   view.cluster->members[0].healthy = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.terminating_for = Policy{}.leave_timeout;
-  EXPECT_EQ(decided(view).kind, Kind::kStop);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStop);
   view.running = false;
-  EXPECT_EQ(decided(view).kind, Kind::kRelease);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRelease);
 }
 
 TEST(Membership, WhoAloneHasTheDataGoesWhenAnotherHasThemOrInASnapshot) {
@@ -277,18 +277,18 @@ TEST(Membership, WhoAloneHasTheDataGoesWhenAnotherHasThemOrInASnapshot) {
   view.terminating = true;
   EXPECT_EQ(decided(view).why, "only this node has the data, and is waiting for another member to copy it");
   view.cluster->members.back().learner = false;
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 2}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 2}));
   view.cluster->members.pop_back();
   view.group->desired = 0;  // nobody will come
-  EXPECT_EQ(decided(view).kind, Kind::kSave);
+  EXPECT_EQ(decided(view).kind, ActionKind::kSave);
   view.group->desired = 3;
   view.terminating_for = Policy{}.leave_timeout;
-  EXPECT_EQ(decided(view).kind, Kind::kSave);
+  EXPECT_EQ(decided(view).kind, ActionKind::kSave);
   view.saved = true;
-  EXPECT_EQ(decided(view).kind, Kind::kStop);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStop);
   view.running = false;
   view.cluster.reset();
-  EXPECT_EQ(decided(view).kind, Kind::kRelease);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRelease);
 }
 
 TEST(Membership, TheOnlyMemberExtendsItsHookWhileASuccessorStarts) {
@@ -297,28 +297,28 @@ TEST(Membership, TheOnlyMemberExtendsItsHookWhileASuccessorStarts) {
   view.cluster->members = {voter(2, "i-2", "10.0.0.2")};
   view.terminating = true;
   view.terminating_for = policy.extend_interval;
-  EXPECT_EQ(decided(view).kind, Kind::kExtend);
+  EXPECT_EQ(decided(view).kind, ActionKind::kExtend);
   view.extend_tried_after = view.terminating_for;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.terminating_for = policy.leave_timeout;
-  EXPECT_EQ(decided(view).kind, Kind::kSave) << "an attempt that failed gains no time";
+  EXPECT_EQ(decided(view).kind, ActionKind::kSave) << "an attempt that failed gains no time";
   view.extended_after = view.extend_tried_after;
-  EXPECT_EQ(decided(view).kind, Kind::kExtend);
+  EXPECT_EQ(decided(view).kind, ActionKind::kExtend);
   View alone = view;
   for (Instance& each : alone.group->instances) each.lifecycle = "Terminating:Wait";
-  EXPECT_EQ(decided(alone).kind, Kind::kWait);
+  EXPECT_EQ(decided(alone).kind, ActionKind::kWait);
   view.terminating_for = policy.extend_limit;
   view.extended_after = policy.extend_limit - policy.extend_interval;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, ATerminatedMemberGoesAtOnceUnlessThatCostsTheQuorum) {
   View view = member_two();
   view.cluster->members[2].healthy = false;
   view.terminated = {"i-3"};
-  EXPECT_EQ(decided(view), (Action{Kind::kRemove, "", 3}));
+  EXPECT_EQ(decided(view), (Action{ActionKind::kRemove, "", 3}));
   view.cluster->members[0].healthy = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, AnySignOfChangeEndsIdling) {
@@ -351,24 +351,24 @@ TEST(Membership, ARestoreMovesOldDataAwayAndIsMadeByTheFirst) {
   view.marker->generation = 2;
   view.marker->snapshot = "etcd/snapshots/1.db";
   view.marker->restore = "r1";
-  EXPECT_EQ(decided(view).kind, Kind::kReport);
+  EXPECT_EQ(decided(view).kind, ActionKind::kReport);
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kStop);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStop);
   view.running = false;
-  EXPECT_EQ(decided(view).kind, Kind::kPutAside);
+  EXPECT_EQ(decided(view).kind, ActionKind::kPutAside);
   view.has_data = false;
   view.record.reset();
   view.reports[1] = report_of(view);
   EXPECT_EQ(decided(view).why, "i-1 is bootstrapping the cluster");
   view.restore_for = Policy{}.restore_notice;
-  EXPECT_EQ(decided(view).kind, Kind::kRestoreData) << "i-1 has not seen the request";
+  EXPECT_EQ(decided(view).kind, ActionKind::kRestoreData) << "i-1 has not seen the request";
   view.reports[0].restore = "r1";
   EXPECT_EQ(decided(view).why, "i-1 is bootstrapping the cluster");
   view.restore_for = Policy{}.restore_patience;  // it cannot
-  EXPECT_EQ(decided(view).kind, Kind::kRestoreData);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRestoreData);
   view.restore_for = Duration{0};
   view.reports[0].instance = "i-9";
-  EXPECT_EQ(decided(view).kind, Kind::kRestoreData);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRestoreData);
 }
 
 TEST(Membership, AnOlderMarkerDoesNotTakeNewerData) {
@@ -376,7 +376,7 @@ TEST(Membership, AnOlderMarkerDoesNotTakeNewerData) {
   view.record->generation = 3;
   view.record->token = "t3";
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 // Of another region, of a wrong bucket, or an old version that somebody has put back.
@@ -386,14 +386,14 @@ TEST(Membership, AMarkerOfAnotherClusterMovesNoData) {
     view.marker->token = "another";
     view.marker->cluster_id = kCluster + 1;
     view.marker->generation = generation;
-    EXPECT_EQ(decided(view).kind, Kind::kWait);
+    EXPECT_EQ(decided(view).kind, ActionKind::kWait);
     EXPECT_NE(decided(view).why.find("delete that object"), std::string::npos) << decided(view).why;
     view.running = view.answers = false;
-    EXPECT_EQ(decided(view).kind, Kind::kStart) << "its cluster has a quorum without it";
+    EXPECT_EQ(decided(view).kind, ActionKind::kStart) << "its cluster has a quorum without it";
     view.cluster.reset();
-    EXPECT_EQ(decided(view).kind, Kind::kWait);
+    EXPECT_EQ(decided(view).kind, ActionKind::kWait);
     view.running = true;
-    EXPECT_EQ(decided(view).kind, Kind::kWait);
+    EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   }
 }
 
@@ -402,11 +402,11 @@ TEST(Membership, WhoWasAwayDuringARestoreGoesOverToItsCluster) {
   view.marker->token = "restored";
   view.marker->cluster_id = kCluster + 1;
   view.marked_cluster_answers = true;
-  EXPECT_EQ(decided(view).kind, Kind::kWait) << "that marker is no newer than these data";
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait) << "that marker is no newer than these data";
   view.marker->generation = 2;
-  EXPECT_EQ(decided(view).kind, Kind::kStop);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStop);
   view.running = false;
-  EXPECT_EQ(decided(view).kind, Kind::kPutAside);
+  EXPECT_EQ(decided(view).kind, ActionKind::kPutAside);
 }
 
 TEST(Membership, ARestoreThatIsOverIsNotMadeAgain) {
@@ -415,41 +415,41 @@ TEST(Membership, ARestoreThatIsOverIsNotMadeAgain) {
   view.marker->snapshot = "etcd/snapshots/1.db";
   view.marker->restore = "r1";
   view.reports[1] = report_of(view);
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   EXPECT_NE(decided(view).why.find("delete that object"), std::string::npos) << decided(view).why;
   View other = node_two();  // an instance that has just been launched
   other.marker = view.marker;
   other.reports[0] = Report{"i-1", "10.0.0.1", true, "t1", 1};
   other.reports[1] = report_of(other);
   other.reports.pop_back();
-  EXPECT_EQ(decided(other).kind, Kind::kWait);
+  EXPECT_EQ(decided(other).kind, ActionKind::kWait);
   EXPECT_NE(decided(other).why.find("i-1 has newer data"), std::string::npos) << decided(other).why;
 }
 
 TEST(Membership, ALostMarkerIsWrittenAgainWhereTheClusterAnswers) {
   View view = member_two();
   view.marker.reset();
-  EXPECT_EQ(decided(view).kind, Kind::kRewriteMarker);
+  EXPECT_EQ(decided(view).kind, ActionKind::kRewriteMarker);
   view.cluster.reset();
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
 }
 
 TEST(Membership, WithoutTheStoreAMemberStartsAndNobodyBegins) {
   View view = node_two();
   view.me = "i-1";
   view.store_answers = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view = with_data(node_two());
   view.store_answers = false;
-  EXPECT_EQ(decided(view).kind, Kind::kWait);
+  EXPECT_EQ(decided(view).kind, ActionKind::kWait);
   view.store_silent_for = Policy{}.store_patience;
-  EXPECT_EQ(decided(view).kind, Kind::kStart);
+  EXPECT_EQ(decided(view).kind, ActionKind::kStart);
 }
 
 TEST(Membership, DataOfAnotherInstanceAreMovedAway) {
   View view = with_data(node_two());
   view.record->instance = "i-8";
-  EXPECT_EQ(decided(view).kind, Kind::kPutAside);
+  EXPECT_EQ(decided(view).kind, ActionKind::kPutAside);
 }
 
 TEST(Membership, OneMayRebootWhereTheOthersAreAQuorum) {

@@ -64,19 +64,19 @@ struct TlsWorld : ProviderWorld {
   }
 };
 
-std::string text(const Value& object, const char* name) {
+std::string attribute_text(const Value& object, const char* name) {
   return object.attribute(name).as_string();
 }
 
 TEST(TlsPrivateKey, ComesInEveryFormAndIsSensitive) {
   TlsWorld world;
   Value made = world.key();
-  EXPECT_THAT(text(made, "private_key_pem"), StartsWith("-----BEGIN EC PRIVATE KEY-----"));
-  EXPECT_THAT(text(made, "private_key_pem_pkcs8"), StartsWith("-----BEGIN PRIVATE KEY-----"));
-  EXPECT_THAT(text(made, "private_key_openssh"), StartsWith("-----BEGIN OPENSSH PRIVATE KEY-----"));
-  EXPECT_THAT(text(made, "public_key_openssh"), StartsWith("ecdsa-sha2-nistp256 "));
-  EXPECT_THAT(text(made, "public_key_fingerprint_sha256"), StartsWith("SHA256:"));
-  EXPECT_EQ(text(made, "id").size(), 40u);
+  EXPECT_THAT(attribute_text(made, "private_key_pem"), StartsWith("-----BEGIN EC PRIVATE KEY-----"));
+  EXPECT_THAT(attribute_text(made, "private_key_pem_pkcs8"), StartsWith("-----BEGIN PRIVATE KEY-----"));
+  EXPECT_THAT(attribute_text(made, "private_key_openssh"), StartsWith("-----BEGIN OPENSSH PRIVATE KEY-----"));
+  EXPECT_THAT(attribute_text(made, "public_key_openssh"), StartsWith("ecdsa-sha2-nistp256 "));
+  EXPECT_THAT(attribute_text(made, "public_key_fingerprint_sha256"), StartsWith("SHA256:"));
+  EXPECT_EQ(attribute_text(made, "id").size(), 40u);
   for (const char* name : {"private_key_pem", "private_key_pem_pkcs8", "private_key_openssh"}) {
     EXPECT_TRUE(world.type("tls_private_key").block.find_attribute(name)->sensitive) << name;
   }
@@ -87,33 +87,33 @@ TEST(TlsPrivateKey, ComesInEveryFormAndIsSensitive) {
 TEST(TlsPrivateKey, HasTheDefaultsOfTheRegistrysProvider) {
   TlsWorld world;
   Value curve = world.create("tls_private_key", {{"algorithm", Value::string("ECDSA")}});
-  EXPECT_EQ(text(curve, "ecdsa_curve"), "P224");
-  EXPECT_EQ(text(curve, "public_key_openssh"), "") << "OpenSSH has no P-224";
+  EXPECT_EQ(attribute_text(curve, "ecdsa_curve"), "P224");
+  EXPECT_EQ(attribute_text(curve, "public_key_openssh"), "") << "OpenSSH has no P-224";
   Value rsa = world.create("tls_private_key", {{"algorithm", Value::string("RSA")}});
   EXPECT_EQ(rsa.attribute("rsa_bits").as_number().to_int64(), 2048);
-  EXPECT_THAT(text(rsa, "private_key_pem"), StartsWith("-----BEGIN RSA PRIVATE KEY-----"));
+  EXPECT_THAT(attribute_text(rsa, "private_key_pem"), StartsWith("-----BEGIN RSA PRIVATE KEY-----"));
   EXPECT_THAT(world.invalid("tls_private_key", {{"algorithm", Value::string("DSA")}}), HasSubstr("got: \"DSA\""));
 }
 
 TEST(TlsPrivateKey, AStateOfVersionZeroIsFilled) {
   TlsWorld world;
   Value made = world.key();
-  std::string pem = text(made, "private_key_pem");
+  std::string pem = attribute_text(made, "private_key_pem");
   for (size_t at = 0; (at = pem.find('\n', at)) != std::string::npos; at += 2) pem.replace(at, 1, "\\n");
   Checked<Value> today = world.provider->upgrade_state(
       "tls_private_key", 0, R"({"algorithm":"ECDSA","ecdsa_curve":"P256","private_key_pem":")" + pem + "\"}");
   ASSERT_FALSE(today.diagnostics.has_errors()) << today.diagnostics.items()[0].detail;
-  EXPECT_EQ(text(today.value, "public_key_openssh"), text(made, "public_key_openssh"));
-  EXPECT_EQ(text(today.value, "private_key_pem_pkcs8"), text(made, "private_key_pem_pkcs8"));
+  EXPECT_EQ(attribute_text(today.value, "public_key_openssh"), attribute_text(made, "public_key_openssh"));
+  EXPECT_EQ(attribute_text(today.value, "private_key_pem_pkcs8"), attribute_text(made, "private_key_pem_pkcs8"));
 }
 
 TEST(TlsCertificates, AnAuthoritySignsARequest) {
   TlsWorld world;
   Value root_key = world.key(), node_key = world.key();
   Value root = world.create("tls_self_signed_cert", world.authority(root_key));
-  EXPECT_EQ(text(root, "validity_start_time"), "2023-11-14T22:13:20Z");
-  EXPECT_EQ(text(root, "validity_end_time"), "2023-11-15T22:13:20Z");
-  EXPECT_EQ(text(root, "key_algorithm"), "ECDSA");
+  EXPECT_EQ(attribute_text(root, "validity_start_time"), "2023-11-14T22:13:20Z");
+  EXPECT_EQ(attribute_text(root, "validity_end_time"), "2023-11-15T22:13:20Z");
+  EXPECT_EQ(attribute_text(root, "key_algorithm"), "ECDSA");
   Value request = world.create("tls_cert_request", {{"private_key_pem", node_key.attribute("private_key_pem")},
                                                     {"dns_names", TlsWorld::texts({"node.example.com"})},
                                                     {"ip_addresses", TlsWorld::texts({"10.0.0.1"})},
@@ -124,11 +124,11 @@ TEST(TlsCertificates, AnAuthoritySignsARequest) {
                                                {"cert_request_pem", request.attribute("cert_request_pem")},
                                                {"allowed_uses", TlsWorld::texts({"digital_signature", "server_auth"})},
                                                {"validity_period_hours", Value::number(12)}});
-  pki::Certificate leaf = *pki::read_certificate(text(made, "cert_pem"));
-  EXPECT_EQ(leaf.serial_decimal, text(made, "id"));
+  pki::Certificate leaf = *pki::read_certificate(attribute_text(made, "cert_pem"));
+  EXPECT_EQ(leaf.serial_decimal, attribute_text(made, "id"));
   EXPECT_THAT(leaf.names.dns, ElementsAre("node.example.com"));
   EXPECT_THAT(leaf.extended_key_usages, ElementsAre("serverAuth"));
-  pki::Verification against{{*pki::read_certificate(text(root, "cert_pem"))},
+  pki::Verification against{{*pki::read_certificate(attribute_text(root, "cert_pem"))},
                             {},
                             std::chrono::duration_cast<pki::Moment>(world.clock.wall()),
                             pki::Purpose::kServer,
@@ -182,9 +182,9 @@ TEST(TlsPublicKey, IsReadFromEitherForm) {
                                          std::pair{"private_key_openssh", "private_key_openssh"}}) {
     schema::DataResponse read = world.data("tls_public_key", {{argument, key.attribute(source)}});
     ASSERT_FALSE(read.diagnostics.has_errors()) << read.diagnostics.items()[0].detail;
-    EXPECT_EQ(text(read.state, "algorithm"), "ECDSA");
-    EXPECT_EQ(text(read.state, "id"), text(key, "id"));
-    EXPECT_EQ(text(read.state, "public_key_openssh"), text(key, "public_key_openssh"));
+    EXPECT_EQ(attribute_text(read.state, "algorithm"), "ECDSA");
+    EXPECT_EQ(attribute_text(read.state, "id"), attribute_text(key, "id"));
+    EXPECT_EQ(attribute_text(read.state, "public_key_openssh"), attribute_text(key, "public_key_openssh"));
   }
 }
 
@@ -195,10 +195,10 @@ TEST(TlsCertificateData, ReadsAFileAndAServer) {
   schema::DataResponse read = world.data("tls_certificate", {{"content", root.attribute("cert_pem")}});
   ASSERT_FALSE(read.diagnostics.has_errors()) << read.diagnostics.items()[0].detail;
   Value one = read.state.attribute("certificates").elements()[0];
-  EXPECT_EQ(text(one, "subject"), "CN=root");
-  EXPECT_EQ(text(one, "signature_algorithm"), "ECDSA-SHA256");
-  EXPECT_EQ(text(one, "serial_number"), text(root, "id"));
-  world.peer.pem = text(root, "cert_pem");
+  EXPECT_EQ(attribute_text(one, "subject"), "CN=root");
+  EXPECT_EQ(attribute_text(one, "signature_algorithm"), "ECDSA-SHA256");
+  EXPECT_EQ(attribute_text(one, "serial_number"), attribute_text(root, "id"));
+  world.peer.pem = attribute_text(root, "cert_pem");
   read = world.data("tls_certificate", {{"url", Value::string("https://user@[::1]:8443/path")}});
   EXPECT_EQ(world.peer.asked, "[::1]:8443 verified");
   EXPECT_EQ(read.state.attribute("certificates").length(), 1u);

@@ -20,7 +20,7 @@ std::vector<std::pair<Value, Value>> nothings() {
           {Value::null(Type::set(Type::number())), Value::set(Type::number(), {})}};
 }
 
-Value object(Value member) {
+Value object_of(Value member) {
   return Value::object({{"member", std::move(member)}, {"name", Value::string("n")}});
 }
 
@@ -29,11 +29,11 @@ TEST(Sameness, NullEqualsEmpty) {
     EXPECT_TRUE(is_empty(null) && is_empty(empty));
     for (const auto& [before, after] : {std::pair(null, empty), std::pair(empty, null)}) {
       EXPECT_TRUE(as_before(before, after).identical(before));
-      const Value inside = object(before);
-      EXPECT_TRUE(as_before(inside, object(after)).identical(inside));
+      const Value inside = object_of(before);
+      EXPECT_TRUE(as_before(inside, object_of(after)).identical(inside));
       const Value list = Value::list(inside.type(), {inside}), set = Value::set(inside.type(), {inside});
-      EXPECT_TRUE(as_before(list, Value::list(inside.type(), {object(after)})).identical(list));
-      EXPECT_TRUE(as_before(set, Value::set(inside.type(), {object(after)})).identical(set));
+      EXPECT_TRUE(as_before(list, Value::list(inside.type(), {object_of(after)})).identical(list));
+      EXPECT_TRUE(as_before(set, Value::set(inside.type(), {object_of(after)})).identical(set));
     }
   }
 }
@@ -44,11 +44,11 @@ TEST(Sameness, EverythingElseIsAChange) {
                                       std::pair(Value::string(""), text), std::pair(Value::string(""), unknown),
                                       std::pair(Value::null(Type::string()), unknown)}) {
     EXPECT_TRUE(as_before(before, after).identical(after));
-    EXPECT_TRUE(as_before(object(before), object(after)).identical(object(after)));
+    EXPECT_TRUE(as_before(object_of(before), object_of(after)).identical(object_of(after)));
   }
   // An additional element is a change, even if it is empty.
-  const Value none = Value::list(object(text).type(), {});
-  const Value one = Value::list(object(text).type(), {object(Value::null(Type::string()))});
+  const Value none = Value::list(object_of(text).type(), {});
+  const Value one = Value::list(object_of(text).type(), {object_of(Value::null(Type::string()))});
   EXPECT_TRUE(as_before(none, one).identical(one));
 }
 

@@ -22,7 +22,7 @@ const Kind kInstances{.service = "ec2",
 
 namespace {
 
-constexpr const char* kTable = R"(
+constexpr const char* kInstanceTable = R"(
   ami string oc new api=ImageId any_with=launch_template
   arn string c api=-
   associate_public_ip_address bool oc new api=-
@@ -251,7 +251,7 @@ Task<bool> read_devices(Context& c, const Json& instance, bool every) {
 
 // An attribute that DescribeInstances does not tell. AWS answers for one instance and attribute at a time, so only
 // those are asked for that the configuration or an import wants.
-Task<bool> read_attribute(Context& c, const char* attribute, const char* member, Json& value) {
+Task<bool> read_instance_attribute(Context& c, const char* attribute, const char* member, Json& value) {
   Json params = Json::object();
   params["InstanceId"] = c.text("id");
   params["Attribute"] = attribute;
@@ -270,14 +270,14 @@ Task<bool> read_attributes(Context& c, bool every) {
       c.state[name] = false;
       continue;
     }
-    bool ok = co_await read_attribute(c, attribute, member, value);
+    bool ok = co_await read_instance_attribute(c, attribute, member, value);
     if (!ok) co_return false;
     c.state[name] = value.is_boolean() ? value : Json(false);
   }
   std::string behavior = text_at(c.state, "instance_initiated_shutdown_behavior");
   if (every || (!behavior.empty() && behavior != "stop")) {
-    bool ok =
-        co_await read_attribute(c, "instanceInitiatedShutdownBehavior", "InstanceInitiatedShutdownBehavior", value);
+    bool ok = co_await read_instance_attribute(c, "instanceInitiatedShutdownBehavior",
+                                               "InstanceInitiatedShutdownBehavior", value);
     if (!ok) co_return false;
     c.state["instance_initiated_shutdown_behavior"] = value.is_string() ? value : Json("stop");
   } else {
@@ -285,7 +285,7 @@ Task<bool> read_attributes(Context& c, bool every) {
   }
   bool encoded = !text_at(c.state, "user_data_base64").empty();
   if (!every && !encoded && text_at(c.state, "user_data").empty()) co_return true;
-  bool ok = co_await read_attribute(c, "userData", "UserData", value);
+  bool ok = co_await read_instance_attribute(c, "userData", "UserData", value);
   if (!ok) co_return false;
   std::string now = value.is_string() ? value.get<std::string>() : std::string();
   if (!now.empty() && encoded_data(text_at(c.state, "user_data")) == now) co_return true;
@@ -299,7 +299,7 @@ Task<bool> read_attributes(Context& c, bool every) {
   co_return true;
 }
 
-void put_placement(Context& c, const Json& placement) {
+void read_instance_placement(Context& c, const Json& placement) {
   for (const auto& [name, member] :
        {std::pair("availability_zone", "AvailabilityZone"), std::pair("tenancy", "Tenancy"),
         std::pair("host_id", "HostId"), std::pair("host_resource_group_arn", "HostResourceGroupArn"),
@@ -310,7 +310,7 @@ void put_placement(Context& c, const Json& placement) {
   c.state["placement_partition_number"] = placement.value("PartitionNumber", Json(0));
 }
 
-void put_network(Context& c, const Json& instance) {
+void read_instance_network(Context& c, const Json& instance) {
   Json interface = first_interface(instance);
   c.state["primary_network_interface_id"] = text_at(interface, "NetworkInterfaceId");
   if (c.state["associate_public_ip_address"].is_null())
@@ -397,8 +397,8 @@ Task<bool> read_as(Context& c, bool every) {
   c.state["tags_all"] = tag_map(instance.value("Tags", Json::array()));
   c.state["arn"] = ec2_arn(c, "instance", c.text("id"));
   c.state["instance_state"] = lifecycle;
-  put_placement(c, instance.value("Placement", Json::object()));
-  put_network(c, instance);
+  read_instance_placement(c, instance.value("Placement", Json::object()));
+  read_instance_network(c, instance);
   std::string monitoring = text_at(instance.value("Monitoring", Json::object()), "State");
   c.state["monitoring"] = monitoring == "enabled" || monitoring == "pending";
   std::string profile = text_at(instance.value("IamInstanceProfile", Json::object()), "Arn");
@@ -431,13 +431,13 @@ Task<bool> read_as(Context& c, bool every) {
   co_return ok;
 }
 
-Task<bool> read(Context& c) {
+Task<bool> refresh_instance(Context& c) {
   bool ok = co_await read_as(c, false);
   co_return ok;
 }
 
 // Everything AWS tells, blocks that nobody wrote included.
-Task<bool> import(Context& c) {
+Task<bool> import_instance(Context& c) {
   bool ok = co_await read_as(c, true);
   if (ok && c.state.is_null()) co_return c.fail("importing", "there is no such instance");
   c.state["region"] = c.region;
@@ -475,8 +475,8 @@ bool is_same_user_data(const std::string& stored, const std::string& written) {
   return base64_decode(stored).value_or(stored) == bytes || stored == hex_encode(sha1(bytes));
 }
 
-void plan(const Json& config, const Json& prior, Json& planned, std::vector<std::string>& unknown,
-          std::vector<std::string>& replace) {
+void plan_instance(const Json& config, const Json& prior, Json& planned, std::vector<std::string>& unknown,
+                   std::vector<std::string>& replace) {
   const std::string type = text_at(planned, "instance_type");
   if (!type.empty() && !is_burstable(type)) planned["credit_specification"] = Json::array();
   if (!prior.is_object()) return;
@@ -557,16 +557,16 @@ ResourceType instance() {
   ResourceType type(HeldData{"the instance", "id", "disable_api_termination"});
   type.name = "aws_instance";
   type.schema_version = 2;
-  type.table = kTable;
+  type.table = kInstanceTable;
   type.title = "EC2 Instance";
   type.tags = TagStyle::kEc2;
   type.create = launch_instance;
-  type.read = read;
+  type.read = refresh_instance;
   type.update = update_instance;
   type.remove = terminate_instance;
   type.recover = recover_instance;
-  type.import = import;
-  type.plan = plan;
+  type.import = import_instance;
+  type.plan = plan_instance;
   type.replaces = find_replacing_changes;
   type.checks = {{"", "volume_tags root_block_device ebs_block_device", tags_problem}};
   type.reads =

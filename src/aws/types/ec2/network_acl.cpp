@@ -23,7 +23,7 @@ const Kind kNetworkAcls{"ec2", "DescribeNetworkAcls", "", "NetworkAclIds", "Netw
 
 namespace {
 
-constexpr const char* kTable = R"(
+constexpr const char* kAclTable = R"(
   arn string c api=-
   egress set(object({action=string,cidr_block=string,from_port=number,icmp_code=number,icmp_type=number,ipv6_cidr_block=string,protocol=string,rule_no=number,to_port=number})) oc api=-
   rules egress {
@@ -53,7 +53,7 @@ constexpr const char* kTable = R"(
   vpc_id string r new
 )";
 
-constexpr const char* kDefaultTable = R"(
+constexpr const char* kDefaultAclTable = R"(
   arn string c api=-
   default_network_acl_id string r new api=-
   id string oc api=-
@@ -142,7 +142,7 @@ bool has_rule(const Json& rules, const Json& rule, bool egress, Json* found = nu
 }
 
 // The ACL's rules, each as `wanted` writes it where that has it.
-Json rules_of(const Json& acl, bool egress, const Json& wanted) {
+Json acl_rules(const Json& acl, bool egress, const Json& wanted) {
   Json rules = Json::array();
   for (const Json& entry : acl.value("Entries", Json::array())) {
     if (flag_at(entry, "Egress") != egress || entry["RuleNumber"] >= Json(kFirstOwnRule)) continue;
@@ -160,14 +160,14 @@ Json subnets_of(const Json& acl) {
   return subnets;
 }
 
-Task<bool> read(Context& c) {
+Task<bool> read_acl(Context& c) {
   const Json before = c.state;
   Json acl;
   bool ok = co_await read_ec2(c, kNetworkAcls, acl);
   if (!ok || c.state.is_null()) co_return ok;
   c.state["arn"] = ec2_arn(c, "network-acl", c.text("id"));
   for (const auto& [block, egress] : kDirections)
-    c.state[block] = rules_of(acl, egress, before.value(block, Json::array()));
+    c.state[block] = acl_rules(acl, egress, before.value(block, Json::array()));
   c.state["subnet_ids"] = subnets_of(acl);
   co_return true;
 }
@@ -211,7 +211,7 @@ Task<bool> change_entries(Context& c, const char* block, bool egress) {
   co_return ok;
 }
 
-Task<bool> change_rules(Context& c) {
+Task<bool> change_acl_rules(Context& c) {
   bool ok = co_await change_entries(c, "ingress", false);
   if (ok) ok = co_await change_entries(c, "egress", true);
   co_return ok;
@@ -281,17 +281,17 @@ Task<bool> release_subnets(Context& c, Json kept) {
 
 // --- a network ACL of one's own
 
-Task<bool> create(Context& c) {
+Task<bool> create_acl(Context& c) {
   Json made;
   bool ok = co_await create_ec2(c, "CreateNetworkAcl", "NetworkAcl", "NetworkAclId", "network-acl", true, made);
-  if (ok) ok = co_await change_rules(c);
+  if (ok) ok = co_await change_acl_rules(c);
   if (!ok || !c.planned["subnet_ids"].is_array()) co_return ok;
   ok = co_await add_subnets(c, c.planned["subnet_ids"]);
   co_return ok;
 }
 
-Task<bool> update(Context& c) {
-  bool ok = co_await change_rules(c);
+Task<bool> update_acl(Context& c) {
+  bool ok = co_await change_acl_rules(c);
   if (!ok || !c.changed("subnet_ids")) co_return ok;
   Json added = difference(c.planned["subnet_ids"], c.prior["subnet_ids"]);
   ok = co_await add_subnets(c, std::move(added));
@@ -299,7 +299,7 @@ Task<bool> update(Context& c) {
   co_return ok;
 }
 
-Task<bool> remove(Context& c) {
+Task<bool> remove_acl(Context& c) {
   Json none = Json::array();
   bool ok = co_await release_subnets(c, std::move(none));
   if (!ok) co_return false;
@@ -309,14 +309,14 @@ Task<bool> remove(Context& c) {
   co_return ok;
 }
 
-Task<bool> recover(Context& c) {
+Task<bool> recover_acl(Context& c) {
   Result<Json, ApiError> id = co_await find_by_intent(c, "DescribeNetworkAcls", "NetworkAcls", "NetworkAclId");
   if (!id) co_return c.fail(id.error(), "looking for");
   c.state["id"] = *id;
   co_return true;
 }
 
-Task<bool> import(Context& c) {
+Task<bool> import_acl(Context& c) {
   std::string id = c.text("id");
   Result<Json, ApiError> acl = co_await c.describe(kNetworkAcls, id);
   if (!acl) co_return c.fail(acl.error(), "importing");
@@ -329,7 +329,7 @@ Task<bool> import(Context& c) {
 
 Task<bool> read_default(Context& c) {
   const bool unset = c.state["subnet_ids"].is_null();
-  bool ok = co_await read(c);
+  bool ok = co_await read_acl(c);
   if (!ok || c.state.is_null()) co_return ok;
   c.state["default_network_acl_id"] = c.state["id"];
   if (unset && c.state["subnet_ids"].empty()) c.state["subnet_ids"] = nullptr;
@@ -338,7 +338,7 @@ Task<bool> read_default(Context& c) {
 
 // Subnets that are left out stay here until something gives them another ACL.
 Task<bool> update_default(Context& c) {
-  bool ok = co_await change_rules(c);
+  bool ok = co_await change_acl_rules(c);
   if (!ok) co_return false;
   Json added = difference(c.planned["subnet_ids"], c.prior["subnet_ids"]);
   ok = co_await add_subnets(c, std::move(added));
@@ -354,7 +354,7 @@ Task<bool> adopt(Context& c) {
                      id + " is not the default network ACL of a VPC. Use default_network_acl_id of the VPC");
   c.state["id"] = id;
   c.prior = one_member("tags_all", shown_tags(c, acl->value("Tags", Json::array())));
-  for (const auto& [block, egress] : kDirections) c.prior[block] = rules_of(*acl, egress, Json());
+  for (const auto& [block, egress] : kDirections) c.prior[block] = acl_rules(*acl, egress, Json());
   c.prior["subnet_ids"] = subnets_of(*acl);
   bool ok = co_await update_ec2_tags(c);
   if (ok) ok = co_await update_default(c);
@@ -367,14 +367,14 @@ Task<bool> leave(Context&) {
 }
 
 // Adopting it again changes nothing.
-Task<bool> recover_default(Context&) {
+Task<bool> recover_default_acl(Context&) {
   co_return true;
 }
 
 // --- configurations
 
 // A rule that is written otherwise and means the same is no change.
-void plan(const Json&, const Json& prior, Json& planned, std::vector<std::string>&, std::vector<std::string>&) {
+void plan_acl(const Json&, const Json& prior, Json& planned, std::vector<std::string>&, std::vector<std::string>&) {
   if (!prior.is_object()) return;
   for (const auto& [block, egress] : kDirections) {
     if (!planned[block].is_array()) continue;
@@ -395,15 +395,15 @@ std::string ports_problem(const Json& rule) {
 ResourceType default_network_acl() {
   ResourceType type(kNoData);
   type.name = "aws_default_network_acl";
-  type.table = kDefaultTable;
+  type.table = kDefaultAclTable;
   type.title = "Default Network ACL";
   type.tags = TagStyle::kEc2;
   type.create = adopt;
   type.read = read_default;
   type.update = update_default;
   type.remove = leave;
-  type.recover = recover_default;
-  type.plan = plan;
+  type.recover = recover_default_acl;
+  type.plan = plan_acl;
   type.checks = {{"ingress", "protocol from_port to_port", ports_problem},
                  {"egress", "protocol from_port to_port", ports_problem}};
   type.reads = "ec2:DescribeNetworkAcls";
@@ -416,16 +416,16 @@ ResourceType default_network_acl() {
 ResourceType network_acl() {
   ResourceType type(kNoData);
   type.name = "aws_network_acl";
-  type.table = kTable;
+  type.table = kAclTable;
   type.title = "EC2 Network ACL";
   type.tags = TagStyle::kEc2;
-  type.create = create;
-  type.read = read;
-  type.update = update;
-  type.remove = remove;
-  type.recover = recover;
-  type.import = import;
-  type.plan = plan;
+  type.create = create_acl;
+  type.read = read_acl;
+  type.update = update_acl;
+  type.remove = remove_acl;
+  type.recover = recover_acl;
+  type.import = import_acl;
+  type.plan = plan_acl;
   type.checks = {{"ingress", "protocol from_port to_port", ports_problem},
                  {"egress", "protocol from_port to_port", ports_problem}};
   type.reads = "ec2:DescribeNetworkAcls";

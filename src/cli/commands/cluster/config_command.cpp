@@ -66,7 +66,7 @@ std::string as_the_files(const std::string& url) {
   return url + " is up to date with the local files.\n";
 }
 
-int show(Context& context, const Arguments& arguments) {
+int show_configuration(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("config show [options] ROLE", "Prints the configuration that nodes of a role receive from the bucket.");
   flags.boolean("json", &json, "Print the Ignition configuration itself.");
@@ -169,7 +169,7 @@ int push(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kConfigSubcommands[] = {
-    {"show", "Print the configuration of a role's nodes", show},
+    {"show", "Print the configuration of a role's nodes", show_configuration},
     {"diff", "Compare it with the local files", diff},
     {"push", "Upload the changed configuration", push},
 };

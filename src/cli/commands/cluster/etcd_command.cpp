@@ -88,7 +88,7 @@ int explain_missing_report(Context& context, const cluster::HealthFacts& facts, 
   return context.fail(worst.summary, fmt::format("{} Run \"{}\".", worst.cause, worst.command));
 }
 
-int show(Context& context, const Arguments& arguments, bool members_only) {
+int show_etcd(Context& context, const Arguments& arguments, bool members_only) {
   bool json = false;
   bool check = false;
   Flags flags(members_only ? "etcd members [options]" : "etcd status [options]",
@@ -137,10 +137,10 @@ int show(Context& context, const Arguments& arguments, bool members_only) {
 }
 
 int status_subcommand(Context& context, const Arguments& arguments) {
-  return show(context, arguments, false);
+  return show_etcd(context, arguments, false);
 }
 int members_subcommand(Context& context, const Arguments& arguments) {
-  return show(context, arguments, true);
+  return show_etcd(context, arguments, true);
 }
 
 int backup_subcommand(Context& context, const Arguments& arguments) {

@@ -33,7 +33,7 @@ void print_key(Context& context, cluster::Directory& directory, const cluster::K
     context.print("To download the stored key, run \"terrace keys fetch\".\n");
 }
 
-int create_command(Context& context, const Arguments& arguments) {
+int create_key_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("keys create [options]",
               "Creates the cluster's SSH key (Ed25519), imports it into EC2, stores it in the config bucket and adds "
@@ -47,7 +47,7 @@ int create_command(Context& context, const Arguments& arguments) {
   });
 }
 
-int delete_command(Context& context, const Arguments& arguments) {
+int delete_key_command(Context& context, const Arguments& arguments) {
   bool approved = false;
   Flags flags("keys delete [options]",
               "Deletes the cluster's SSH key: the file, the EC2 key pair and the copy in the config bucket.");
@@ -87,11 +87,11 @@ int fetch_key_command(Context& context, const Arguments& arguments) {
 }
 
 constexpr Command kKeysSubcommands[] = {
-    {"create", "Create the key and store it", create_command},
+    {"create", "Create the key and store it", create_key_command},
     {"exists", "Show where the key is stored", exists_command},
     {"fetch", "Download the key from the config bucket", fetch_key_command},
     {"add", "Add the key to the running ssh-agent", add_command},
-    {"delete", "Delete the key", delete_command},
+    {"delete", "Delete the key", delete_key_command},
 };
 
 }  // namespace

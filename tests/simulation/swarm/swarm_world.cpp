@@ -1,9 +1,9 @@
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 #include <algorithm>
 
 #include "node/swarm/swarm_documents.h"
-#include "simulation/swarm_effects.h"
+#include "simulation/swarm/swarm_effects.h"
 
 namespace terrace::simulation {
 

@@ -2,7 +2,7 @@
 // tests/simulation only.
 #pragma once
 
-#include "simulation/world.h"
+#include "simulation/etcd/world.h"
 
 namespace terrace::simulation {
 

@@ -1,4 +1,4 @@
-#include "simulation/repair_world.h"
+#include "simulation/repair/repair_world.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "simulation/swarm_effects.h"
+#include "simulation/swarm/swarm_effects.h"
 
 namespace terrace::simulation {
 
@@ -9,7 +9,7 @@ const std::string kUnconditional = "the swarm agent only reads and swaps one obj
 
 // ---- Docker ----
 
-Task<Result<node::Engine>> SwarmEffects::poll() {
+Task<Result<node::Engine>> SwarmEffects::poll(bool) {
   ++machine_.requests.passes;
   ++machine_.requests.docker;
   co_await travel();

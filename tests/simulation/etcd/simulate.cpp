@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "simulation/world.h"
+#include "simulation/etcd/world.h"
 
 namespace {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/apps/tasks/volumes.h"
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 namespace terrace::simulation {
 

@@ -1,4 +1,4 @@
-#include "simulation/effects.h"
+#include "simulation/etcd/effects.h"
 
 #include "node/etcd/documents.h"
 #include "records/catalog.h"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "simulation/repair_world.h"
+#include "simulation/repair/repair_world.h"
 
 namespace {
 

@@ -1,11 +1,11 @@
-#include "simulation/world.h"
+#include "simulation/etcd/world.h"
 
 #include <algorithm>
 
 #include "node/etcd/documents.h"
 #include "records/catalog.h"
-#include "simulation/drills.h"
-#include "simulation/effects.h"
+#include "simulation/etcd/drills.h"
+#include "simulation/etcd/effects.h"
 
 namespace terrace::simulation {
 

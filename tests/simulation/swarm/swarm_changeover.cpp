@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "node/swarm/swarm_documents.h"
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 namespace terrace::simulation {
 

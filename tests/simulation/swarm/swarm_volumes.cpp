@@ -1,4 +1,4 @@
-#include "simulation/swarm_volumes.h"
+#include "simulation/swarm/swarm_volumes.h"
 
 #include <algorithm>
 

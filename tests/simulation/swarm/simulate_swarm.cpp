@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "simulation/swarm_volumes.h"
+#include "simulation/swarm/swarm_volumes.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 // own checks. Message by message detail is left out: an election and a replication happen at one instant.
 #include <algorithm>
 
-#include "simulation/world.h"
+#include "simulation/etcd/world.h"
 
 namespace terrace::simulation {
 

@@ -1,7 +1,7 @@
 // The effects of one simulated node's swarm agent.
 #pragma once
 
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 namespace terrace::simulation {
 
@@ -14,7 +14,7 @@ class SwarmEffects final : public node::SwarmEngine,
   SwarmEffects(SwarmWorld& world, SwarmMachine& machine)
       : world_(world), machine_(machine), incarnation_(machine.incarnation), is_old_(machine.is_old) {}
 
-  Task<Result<node::Engine>> poll() override;
+  Task<Result<node::Engine>> poll(bool) override;
   Task<Status<>> init(bool force) override;
   Task<Status<>> join(std::vector<std::string> addresses, std::string token) override;
   Task<Status<>> leave() override;

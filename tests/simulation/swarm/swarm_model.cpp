@@ -2,7 +2,7 @@
 // find a manager by the addresses they know. Background work runs once a second.
 #include <algorithm>
 
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 namespace terrace::simulation {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "simulation/world.h"
+#include "simulation/etcd/world.h"
 
 namespace terrace::simulation {
 

@@ -1,7 +1,7 @@
 // Counts the requests of the swarm agents in a large cluster without faults.
 #include <algorithm>
 
-#include "simulation/swarm_world.h"
+#include "simulation/swarm/swarm_world.h"
 
 namespace terrace::simulation {
 
