@@ -39,7 +39,7 @@ def seconds_until_answer(cluster: Any, words: list[str], version: int) -> float:
     request = ["exec", "curl", "-sm5", f"https://{public_shop.HOST}/cgi-bin/slow"]
     began = time.monotonic()
     with subprocess.Popen(command, env=lab.environment(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-        polling.until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}")
+        polling.until("it answers", lambda: cluster.run(*request, expect=None) == f"version {version}", eager=True)
         return time.monotonic() - began
 
 

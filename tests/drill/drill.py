@@ -60,7 +60,7 @@ class Drill:
             amiss.extend(f"{stream} does not answer" for stream in {"notes", "rds", "store", "shop"} - answered)
             return not amiss
 
-        until("the cluster recovers", is_well, RECOVERY, lambda: "\n".join(amiss))
+        until("the cluster recovers", is_well, RECOVERY, lambda: "\n".join(amiss), eager=True)
 
     def judge(self) -> None:
         history, now = self.scene.history, time.time()

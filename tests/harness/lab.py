@@ -16,7 +16,7 @@ import missing
 import nodes  # noqa: F401 (it puts the etcd of nodes on PATH)
 from polling import until
 
-TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
+TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/release/terrace"))
 CLIENT = pathlib.Path(__file__).with_name("lab_client.py")
 
 

@@ -17,7 +17,7 @@ import urllib.request
 import user_cache
 import world
 
-TERRACED = os.environ.get("TERRACED") or str(pathlib.Path(os.environ.get("TERRACE", "build/dev/terrace")).with_name("terraced"))
+TERRACED = os.environ.get("TERRACED") or str(pathlib.Path(os.environ.get("TERRACE", "build/release/terrace")).with_name("terraced"))
 CLUSTER = "harbor"
 
 

@@ -5,6 +5,8 @@ from collections.abc import Callable
 from typing import TypeVar
 
 T = TypeVar("T")
+PAUSE_PER_PROBE = 4
+LONGEST_PAUSE = 5  # a slower probe mostly waits, which costs nothing
 
 
 def until(
@@ -13,16 +15,23 @@ def until(
     seconds: float = 60,
     details: Callable[[], str] | None = None,
     pause: float = 0,
+    eager: bool = False,
 ) -> T:
     """Polls `condition`, at least `pause` seconds apart, and returns its first true value. On a timeout, fails with
-    `what` and the text of `details`."""
-    began = time.monotonic()
+    `what` and the text of `details`.
+
+    A pause is four times as long as the probe before it, which leaves the processors to what is awaited. Set `eager`
+    to measure a time, or to see a state that passes."""
+    asked = began = time.monotonic()
     interval = 0.02
     while not (value := condition()):
-        waited = time.monotonic() - began
+        now = time.monotonic()
+        waited = now - began
         if waited > seconds:
             raise AssertionError(f"not within {seconds} s: {what}" + (f"\n{details()}" if details else ""))
-        time.sleep(max(interval, pause))
+        in_proportion = 0 if eager else min(PAUSE_PER_PROBE * (now - asked), LONGEST_PAUSE, seconds - waited)
+        time.sleep(max(interval, pause, in_proportion))
         # A long wait leaves the processors to other tests.
         interval = min(interval * 1.2, max(0.25, waited / 60), 2)
+        asked = time.monotonic()
     return value

@@ -38,7 +38,7 @@ def terrace(commit: str) -> pathlib.Path:
 
 
 def build_clone(source: pathlib.Path) -> None:
-    """Builds the programs and the agent's archive into build/dev of a clone."""
+    """Builds the programs and the agent's archive into build/dev of a clone. That preset compiles fastest."""
     # With these, the compiler's cache has the sources that are the same as in another clone.
     environment = os.environ | {"CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
     for command in (

@@ -228,14 +228,15 @@ class Swarm(lab.Lab):
             start_new_session=True,
         )
 
-    def answers(self, hurt=()):
-        """Stops the clients. Returns the number of responses, and the errors on workers that are not in `hurt`."""
+    def answers(self, hurt=(), only=None):
+        """Stops the clients, or `only` that one. Returns the number of responses, and the errors on workers that are
+        not in `hurt`."""
         lines = []
-        for worker, client in self.clients.items():
+        for name in [only] if only else list(self.clients):
+            client = self.clients.pop(name)
             os.killpg(client.pid, signal.SIGTERM)
             said = client.communicate(timeout=30)[0].splitlines()
-            lines += [line for line in said if worker not in hurt or line == "ok"]
-        self.clients = {}
+            lines += [line for line in said if name not in hurt or line == "ok"]
         return lines.count("ok"), [line for line in lines if line != "ok"]
 
     def close(self):

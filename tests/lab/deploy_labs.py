@@ -129,16 +129,10 @@ class ShopRollbackCase(RollbackCase):
 
 
 class BrokenDeploys(ShopRollbackCase):
-    def test_start_first(self) -> None:
+    def test_in_both_orders_and_with_dockers_own_failure_actions(self) -> None:
         self.begin_with_shop(2)
         self.fail_with(list(FAILURES), order="start-first")
-
-    def test_stop_first(self) -> None:
-        self.begin_with_shop(2)
         self.fail_with(list(FAILURES), order="stop-first")
-
-    def test_dockers_own_failure_actions(self) -> None:
-        self.begin_with_shop(2)
         self.fail_with(["exits"], order="start-first", failure_action="rollback")
         # With this action Docker may stop all old tasks, so requests are lost.
         self.fail_once(order="start-first", failure_action="continue")

@@ -51,51 +51,51 @@ class HttpsCase(AppsCase):
 
         self.swarm.until("all proxies are in service", serve, 240)
 
-    def counted(self, what: str, action) -> None:
-        self.swarm.start_asking("client", sys.executable, str(CLIENT), HOST)
+    def counted(self, what: str, action, hosts: tuple[str, ...] = (HOST,)) -> None:
+        for host in hosts:
+            self.swarm.start_asking(host, sys.executable, str(CLIENT), host)
         action()
-        answered, lost = self.swarm.answers()
-        print(f"{what}: {answered} requests, {len(lost)} lost", flush=True)
-        with self.subTest(what):
-            self.assertEqual(lost[:10], [], self.swarm.logs())
-            self.assertGreater(answered, 0)
+        for host in hosts:
+            answered, lost = self.swarm.answers(only=host)
+            print(f"{what}, {host}: {answered} requests, {len(lost)} lost", flush=True)
+            with self.subTest(what, host=host):
+                self.assertEqual(lost[:10], [], self.swarm.logs())
+                self.assertGreater(answered, 0)
 
-    def lose_nothing_in_deploys(self, replicas: int) -> None:
+
+class ReplicasCase(HttpsCase):
+    """The shop has a service with two replicas and a service with one. Each has its own host."""
+
+    hosts = (HOST, "single.lab.localhost")
+
+    def deploy_both(self, version: int) -> None:
+        compose = public_shop.compose(version, 2)
+        compose["services"]["single"] = public_shop.compose(version, 1, self.hosts[1])["services"]["web"]
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+
+    def until_both_have(self, version: int) -> None:
+        for host in self.hosts:
+            self.until_version(version, host)
+
+    def setUp(self) -> None:
         self.begin_with_shop(2)
-        self.deploy(0, replicas)
-        self.until_version(0)
-        self.counted(f"{replicas}: ten deploys", lambda: [self.deploy(each, replicas) for each in range(1, 11)])
-        self.until_version(10)
-        self.counted(f"{replicas}: a rollback", lambda: self.terrace("apps", "rollback", "shop"))
-        self.until_version(9)
+        self.deploy_both(0)
+        self.until_both_have(0)
+
+
+class PublicDeploys(ReplicasCase):
+    def test_no_request_is_lost(self) -> None:
+        self.counted("ten deploys", lambda: [self.deploy_both(each) for each in range(1, 11)], self.hosts)
+        self.until_both_have(10)
+        self.counted("a rollback", lambda: self.terrace("apps", "rollback", "shop"), self.hosts)
+        self.until_both_have(9)
 
         def add_and_remove_a_route() -> None:
             self.deploy(7, 1, "blog", "lab.localhost")
             self.until_version(7, "lab.localhost")
             self.terrace("apps", "remove", "-auto-approve", "blog")
 
-        self.counted(f"{replicas}: a new route", add_and_remove_a_route)
-
-    def lose_nothing_when_nodes_leave(self, replicas: int) -> None:
-        self.begin_with_shop(2)
-        self.deploy(0, replicas)
-        self.until_version(0)
-
-        def reboot() -> None:
-            self.swarm.run("reboot", "worker")
-            until("both have rebooted", lambda: all(e["boots"] == 2 for e in self.swarm.nodes("worker").values()), 400)
-            self.until_proxies_serve()
-
-        self.counted(f"{replicas}: a reboot of both workers", reboot)
-        self.counted(f"{replicas}: a roll", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"))
-
-
-class PublicDeploys(HttpsCase):
-    def test_one_replica(self) -> None:
-        self.lose_nothing_in_deploys(1)
-
-    def test_two_replicas(self) -> None:
-        self.lose_nothing_in_deploys(2)
+        self.counted("a new route", add_and_remove_a_route, self.hosts)
 
 
 class PublicRoutes(HttpsCase):
@@ -123,12 +123,15 @@ class PublicRoutes(HttpsCase):
         self.assertNotIn('"app_', self.terrace("status", "-json", expect=None))
 
 
-class PublicRolls(HttpsCase):
-    def test_one_replica(self) -> None:
-        self.lose_nothing_when_nodes_leave(1)
+class PublicRolls(ReplicasCase):
+    def test_no_request_is_lost(self) -> None:
+        def reboot() -> None:
+            self.swarm.run("reboot", "worker")
+            until("both have rebooted", lambda: all(e["boots"] == 2 for e in self.swarm.nodes("worker").values()), 400)
+            self.until_proxies_serve()
 
-    def test_two_replicas(self) -> None:
-        self.lose_nothing_when_nodes_leave(2)
+        self.counted("a reboot of both workers", reboot, self.hosts)
+        self.counted("a roll", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"), self.hosts)
 
 
 class PublicFaults(HttpsCase):
@@ -172,7 +175,7 @@ class PublicFaults(HttpsCase):
         proxy = self.swarm.docker("worker-1", "inspect", "--format={{.Id}}", "terrace-proxy").strip()
         for process in swarm.processes_with("cgroup", f"/{proxy}"):
             os.kill(process, signal.SIGSTOP)
-        until("status says so", lambda: "https_down" in self.codes(), 50)
+        until("status says so", lambda: "https_down" in self.codes(), 50, eager=True)
         until("the proxy is replaced", lambda: "https_down" not in self.codes(), 120)
 
         self.set_value("public_https", "false")

@@ -1,4 +1,4 @@
-"""terrace as users install it: from its .deb, after `./terrace-dev package`, and from a clone."""
+"""terrace as users install it: from its .deb, and from a clone."""
 
 import json
 import os
@@ -9,14 +9,13 @@ import unittest.mock
 
 import first_cluster
 import lab
-import releases
 import world
 
 
 class Installed(first_cluster.FirstClusterCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="installed-")))
-        (package,) = (world.ROOT / "build/packages").glob("terrace_*_amd64.deb")
+        (package,) = pathlib.Path(os.environ["TERRACE_TEST_PACKAGES"]).glob("terrace_*_amd64.deb")
         subprocess.run(["dpkg-deb", "--extract", package, self.root], check=True)
         for archive in (self.root / "usr/share/terrace").glob("terraced*.tar.gz"):
             (self.root / archive.name).mkdir()
@@ -30,26 +29,23 @@ class Installed(first_cluster.FirstClusterCase):
             for mark in "BIND_NOW", "GNU_RELRO", r"Flags:.* PIE", "__stack_chk_fail", r"__\w+_chk@", "glibcxx_assert":
                 self.assertRegex(headers, mark, program)
 
-    def test_the_life_of_the_first_cluster(self) -> None:
+    def test_the_first_cluster_on_the_free_plan_with_the_printed_policy(self) -> None:
         self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.root / "usr/bin/terrace")))
         path = f"{self.root}/terraced.tar.gz:{os.environ['PATH']}"  # the lab's nodes run the packaged agent
         self.enterContext(unittest.mock.patch.dict(os.environ, PATH=path))
-        self.follow_the_readme()
+        self.follow_the_readme("-free-plan", with_policy=True)
 
 
 class Cloned(first_cluster.FirstClusterCase):
-    """Builds the last commit, without uncommitted changes. It takes the dev preset, which ccache has after `check`."""
+    """Installs the build of this clone, as docs/getting-started.md says."""
 
     def setUp(self) -> None:
         self.prefix = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="installed-")))
-        with tempfile.TemporaryDirectory(prefix="clone-") as clone:
-            subprocess.run(["git", "clone", "--quiet", world.ROOT.as_uri(), clone], check=True)
-            commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=clone, text=True).strip()
-            releases.build_clone(pathlib.Path(clone))
-            install = ["cmake", "--install", "build/dev", "--prefix", self.prefix]
-            subprocess.run(install, cwd=clone, stdout=subprocess.DEVNULL, check=True)
+        install = ["cmake", "--install", pathlib.Path(lab.TERRACE).parent, "--prefix", self.prefix]
+        subprocess.run(install, stdout=subprocess.DEVNULL, check=True)
+        commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=world.ROOT, text=True).strip()
         version = json.loads(subprocess.check_output([self.prefix / "bin/terrace", "version", "-json"]))
-        self.assertEqual(version["terrace_commit"], commit)
+        self.assertEqual(version["terrace_commit"].removesuffix("-dirty"), commit)
 
     def test_the_life_of_the_first_cluster(self) -> None:
         self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.prefix / "bin/terrace")))

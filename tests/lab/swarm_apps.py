@@ -283,7 +283,7 @@ class Disturbed(AppsCase):
             settings = {"update_config": {"monitor": "15s"}} if verb == "drain" else {}  # Docker must see the drain
             command = self.in_background("apps", "deploy", self.web(version, mode="global", **settings))
             desired = next(line for line in command.stdout if line.startswith("Deploying")).split()[-1]
-            worker = until("one worker has it", lambda version=version: self.worker_with(version), 120)
+            worker = until("one worker has it", lambda version=version: self.worker_with(version), 120, eager=True)
             began = time.monotonic()
             os.killpg(command.pid, signal.SIGKILL)
             command.wait()

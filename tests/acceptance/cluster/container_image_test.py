@@ -12,6 +12,7 @@ import unittest
 from typing import Any
 
 import missing
+import packages
 import world
 from polling import until
 
@@ -33,13 +34,7 @@ class ContainerImage(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="terrace-")))
-        if built := os.environ.get("TERRACE_TEST_PACKAGES"):  # `check all` has just built them
-            shutil.copytree(built, cls.folder, dirs_exist_ok=True)
-        else:
-            build = pathlib.Path(os.environ["TERRACE"]).parent
-            subprocess.run([world.ROOT / "tools/package", build, cls.folder], check=True)
-            subprocess.run([world.ROOT / "tools/package-image", *cls.folder.glob("*.deb")], check=True)
-        cls.folder.chmod(0o755)
+        packages.put_into(cls.folder, with_image=True)
         log = cls.enterClassContext((cls.folder / "docker.log").open("w"))
         command = ["unshare", "--mount", "sh", "-c", DOCKERD, "sh", cls.folder, str(DOCKER_GROUP)]
         daemon = subprocess.Popen(command, stdout=log, stderr=log)

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 import missing
+import packages
 import world
 
 USER = "1000"
@@ -20,7 +21,7 @@ STABLE_NAMES = UPDATED_BY_THE_SYSTEM | set(
 )
 
 
-def with_dependencies(packages):
+def with_dependencies(names):
     """The packages and all that they depend on, as far as it is installed here."""
     query = [
         "dpkg-query",
@@ -34,7 +35,7 @@ def with_dependencies(packages):
         if status.startswith("ii"):
             needs[name] = [re.findall(r"(?:^|\|)\s*([a-z0-9][a-z0-9.+-]+)", each) for each in depends.split(",")]
             provider |= {virtual: name for virtual in re.findall(r"(?:^|,)\s*([a-z0-9][a-z0-9.+-]+)", provides)}
-    found, waiting = set(), list(packages)
+    found, waiting = set(), list(names)
     while waiting:
         name = waiting.pop()
         name = name if name in needs else provider.get(name)
@@ -44,12 +45,12 @@ def with_dependencies(packages):
     return sorted(found)
 
 
-def make_root(root, packages):
+def make_root(root, wanted):
     """A file system with these packages, their dependencies and a user, and dpkg's record of them."""
     for name in ("bin", "lib", "lib64", "sbin"):
         (root / "usr" / name).mkdir(parents=True)
         (root / name).symlink_to(f"usr/{name}")
-    names = with_dependencies(packages)
+    names = with_dependencies(wanted)
     files = subprocess.run(["dpkg", "-L", *names], capture_output=True, text=True, check=True).stdout
     files = "\n".join(
         line[1:]
@@ -80,9 +81,7 @@ class PackageTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="terrace-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = pathlib.Path(folder.name)
-        cls.folder.chmod(0o755)
-        build = pathlib.Path(os.environ["TERRACE"]).parent
-        subprocess.run([world.ROOT / "tools/package", build, cls.folder], check=True, stdout=subprocess.DEVNULL)
+        packages.put_into(cls.folder, with_image=False)
 
     def makes_a_network(self, root, program):
         moto = world.Moto()
@@ -145,7 +144,7 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(re.findall(address, control), re.findall(address, version))
 
     def test_the_archive_with_the_c_library_alone(self):
-        [archive] = self.folder.glob("*.tar.gz")
+        [archive] = self.folder.glob("terrace-[0-9]*.tar.gz")
         root = self.folder / "other"
         make_root(root, ["libc6"])
         (root / "opt").mkdir()

@@ -72,7 +72,7 @@ class Running:
         for name, value in RUNNING.items():
             self.cluster.set(name, value)
         self.cluster.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
-        (self.cluster.directory / "nodes/terraced-arm64.tar.gz").write_text("the dev build has no such agent")
+        (self.cluster.directory / "nodes/terraced-arm64.tar.gz").write_text("this build may have no such agent")
         self.cluster.terrace("certs", "create")
         self.cluster.terrace("up", "-auto-approve", "all")
         for suffix in "hvm", "arm64-hvm":

@@ -11,7 +11,7 @@ import unittest
 
 from polling import until
 
-TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
+TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/release/terrace"))
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "harness/plugins_provider.py"
 REQUIRED = 'terraform {\n  required_providers {\n    example = {\n      source = "test/example"\n    }\n  }\n}\n'
 

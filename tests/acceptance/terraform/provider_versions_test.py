@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/dev/terrace"))
+TERRACE = os.path.abspath(os.environ.get("TERRACE", "build/release/terrace"))
 PROGRAM = pathlib.Path(__file__).resolve().parents[2] / "harness/fake_aws_provider.py"
 SYSTEM = "linux_" + {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 SETTINGS = 'region = "us-west-2"\nskip_credentials_validation = true\nskip_requesting_account_id = true\n'

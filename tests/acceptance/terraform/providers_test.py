@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-TERRACE = os.environ.get("TERRACE", "build/dev/terrace")
+TERRACE = os.environ.get("TERRACE", "build/release/terrace")
 FILES = {
     "main.tf": 'module "a" {\n  source = "./a"\n}\nresource "terraform_data" "x" {}\n',
     "a/main.tf": 'module "b" {\n  source = "./b"\n}\nresource "terraform_data" "z" {}\n',
