@@ -1,6 +1,8 @@
 """How many requests a plan without changes makes: at most two a kind of object outside S3 and IAM, at most 60 for the five
 stacks, and no more with 200 subnets and 200 rules added."""
 import collections
+import random
+import time
 import unittest
 
 import cluster
@@ -28,12 +30,30 @@ resource "aws_vpc_security_group_ingress_rule" "many" {
   cidr_ipv4         = "10.0.0.0/8"
 }
 '''
-# What each of the three node groups looks up once its own stack is read. Groups that get there together share a request; how many do depends on
-# the order of AWS's answers. At most: one request for the objects in the states, and those of each group.
-LOOKUPS = {"DescribeAutoScalingGroups": 1 + 3, "DescribeInstanceTypes": 3, "DescribeLaunchTemplates": 1 + 2 * 3, "DescribeLaunchTemplateVersions": 1 + 3}
-# Next to the two requests that any kind may need, the vpc stack looks for subnets of the earlier layout and at each of
-# four positions, and then finds and reads one of each zone.
-LOOKUPS["DescribeSubnets"] = 2 + 1 + 4 + 2 * 3
+# Each of the three node groups makes its lookups once its own stack is read. Groups that get there together share a
+# request, and how many do depends on the order of AWS's answers. So each of these questions counts once. It may be sent
+# once for the objects in the states, and once by each who asks it: {(operation, its filters): requests at most}
+GROUPS = ZONES = 3
+QUESTIONS = {
+    ("DescribeAutoScalingGroups", ""): 1,
+    ("DescribeAutoScalingGroups", "tag:Cluster"): GROUPS,
+    ("DescribeAutoScalingGroups", "tag:Cluster tag:FirstOs"): GROUPS,
+    ("DescribeInstanceTypes", "instance-type"): GROUPS,
+    ("DescribeLaunchTemplates", ""): 1 + GROUPS,
+    ("DescribeLaunchTemplates", "launch-template-name"): GROUPS,
+    ("DescribeLaunchTemplateVersions", ""): 1 + GROUPS,
+    # The vpc stack looks for subnets of the earlier layout and at each of four positions. Then it finds and reads one
+    # of each zone. The states' subnets may need two requests, as any kind may.
+    ("DescribeSubnets", "cidr-block tag:Cluster tag:Name"): 1,
+    ("DescribeSubnets", "cidr-block tag:Cluster"): 4,
+    ("DescribeSubnets", "subnet-id"): 2 + 2 * ZONES,
+}
+LOOKUPS = collections.Counter(operation for operation, _ in QUESTIONS)
+
+
+def question_of(request):
+    filters = [values[0] for name, values in request.parameters.items() if name.endswith(".Name")]
+    return request.operation, " ".join(sorted(filters))
 
 
 def without_lookups(counted):
@@ -58,7 +78,16 @@ class RequestsTest(unittest.TestCase):
     def plan_requests(self, stack):
         self.proxy.clear()
         self.cluster.terrace("plan", "-detailed-exitcode", stack, expect=0)
-        return collections.Counter((r.service, r.operation) for r in self.proxy.requests)
+        counted, asked = collections.Counter(), collections.Counter()
+        for request in self.proxy.requests:
+            if request.operation in LOOKUPS:
+                question = question_of(request)
+                asked[question] += 1
+                self.assertLessEqual(asked[question], QUESTIONS.get(question, 0), question)
+                if asked[question] > 1:
+                    continue
+            counted[request.service, request.operation] += 1
+        return counted
 
     def assert_batched(self, counted):
         self.assertGreater(sum(counted.values()), 0)
@@ -86,6 +115,10 @@ class RequestsTest(unittest.TestCase):
         print("all stacks:", sum(counted.values()), "requests:", dict(counted))
         self.assert_batched(counted)
         self.assertLessEqual(without_lookups(counted), 102, counted)
+        for seed in range(6):
+            delays = random.Random(seed)  # they change the order of the answers
+            self.proxy.before = lambda *_, delays=delays: time.sleep(delays.choice([0, 0, 0, 0.02, 0.3]))
+            self.assertEqual(self.plan_requests("all"), counted, f"seed {seed}")
 
     def test_two_hundred_subnets_and_rules_cost_no_more(self):
         name = next(line.split('"')[3] for file in (self.cluster.directory / "stacks" / "vpc").glob("*.tf")
@@ -95,7 +128,7 @@ class RequestsTest(unittest.TestCase):
         counted = self.plan_requests("vpc")
         print("vpc with 200 subnets and 200 rules more:", sum(counted.values()), "requests:", dict(counted))
         self.assert_batched(counted)
-        self.assertLessEqual(sum(counted.values()), 60, counted)
+        self.assertLessEqual(len(self.proxy.requests), 60, counted)
 
 
 if __name__ == "__main__":
