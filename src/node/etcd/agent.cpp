@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "node/etcd/documents.h"
+#include "node/etcd/leadership.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 
@@ -75,6 +76,7 @@ Task<Action> EtcdAgent::step() {
     effects_.log.write(LogLevel::kInfo, say);
   }
   const Action action = action_;
+  co_await move_leader(action);
   if (changes_membership(action)) {
     if (action.kind != Action::Kind::kPromoteMe) co_await back_up(action);
     co_await perform_under_lock(action);
@@ -482,9 +484,21 @@ Task<void> EtcdAgent::join(uint64_t member) {
 
 Task<void> EtcdAgent::promote(uint64_t member) {
   const std::string endpoint = view_.cluster->endpoint;
+  is_new_voter_ = true;  // also if the response is lost
   const Status<> status = co_await effects_.etcd.promote(endpoint, member);
   check(status);
   if (status.ok()) ++changes_;
+}
+
+// A failure stops nothing: a member that stayed in the cluster after its instance has ended could cost the quorum.
+Task<void> EtcdAgent::move_leader(Action action) {
+  const std::optional<LeaderMove> move = leader_move(view_, action, status_.leader, is_new_voter_);
+  if (action.reason == Reason::kSteady) is_new_voter_ = false;
+  if (!move) co_return;
+  effects_.log.write(LogLevel::kInfo, "moving etcd's leadership to " + name_of(move->to));
+  const Status<> moved = co_await effects_.etcd.move_leader(client_endpoint(move->from.address), move->to.id);
+  warnings_.check("moving etcd's leadership", moved);
+  if (moved.ok()) status_.leader = move->to.id;
 }
 
 Task<void> EtcdAgent::remove(uint64_t member) {

@@ -84,6 +84,7 @@ class EtcdAgent {
   Task<void> add_me();
   Task<void> join(uint64_t member);
   Task<void> promote(uint64_t member);
+  Task<void> move_leader(Action action);
   Task<void> remove(uint64_t member);
   Task<void> save();
   Task<void> extend();
@@ -121,6 +122,7 @@ class EtcdAgent {
   Duration extend_tried_after_{0};
   std::string restore_;  // the request that the marker made last, and since when it does
   Duration restore_since_{0};
+  bool is_new_voter_ = false;  // from its promotion to its first steady step
   bool saved_ = false;
   bool released_ = false;
   std::optional<Duration> backed_up_;  // before a change that has not been made yet

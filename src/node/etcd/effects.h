@@ -31,6 +31,8 @@ class EtcdCluster {
   virtual Task<Result<uint64_t>> add(std::string endpoint, std::string address, bool as_learner) = 0;
   virtual Task<Status<>> promote(std::string endpoint, uint64_t member) = 0;
   virtual Task<Status<>> remove(std::string endpoint, uint64_t member) = 0;
+  // Transfers the leadership to `member`. Only the leader accepts this.
+  virtual Task<Status<>> move_leader(std::string endpoint, uint64_t member) = 0;
   // Takes the lock `name` under a lease of `seconds`: the lease, or nothing where another holds it.
   virtual Task<Result<std::optional<uint64_t>>> lock(std::string endpoint, std::string name, std::string owner,
                                                      int seconds) = 0;

@@ -176,6 +176,10 @@ Task<Status<>> EtcdClient::remove(std::string endpoint, uint64_t member) {
   return change(std::move(endpoint), "cluster/member/remove", Json{{"ID", std::to_string(member)}});
 }
 
+Task<Status<>> EtcdClient::move_leader(std::string endpoint, uint64_t member) {
+  return change(std::move(endpoint), "maintenance/transfer-leadership", Json{{"targetID", std::to_string(member)}});
+}
+
 // Replaces a lock that no agent has taken: one without a lease, or with a long one. It would block the others for good.
 Task<Result<bool>> EtcdClient::take_foreign_lock(std::string endpoint, std::string name, std::string owner,
                                                  uint64_t lease) {

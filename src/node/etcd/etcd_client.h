@@ -35,6 +35,7 @@ class EtcdClient final : public EtcdCluster {
   Task<Result<uint64_t>> add(std::string endpoint, std::string address, bool as_learner) override;
   Task<Status<>> promote(std::string endpoint, uint64_t member) override;
   Task<Status<>> remove(std::string endpoint, uint64_t member) override;
+  Task<Status<>> move_leader(std::string endpoint, uint64_t member) override;
   Task<Result<std::optional<uint64_t>>> lock(std::string endpoint, std::string name, std::string owner,
                                              int seconds) override;
   Task<Status<>> unlock(std::string endpoint, uint64_t lease) override;

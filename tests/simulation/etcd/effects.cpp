@@ -69,6 +69,17 @@ Task<Status<>> Effects::remove(std::string endpoint, uint64_t member) {
   co_return answer;
 }
 
+Task<Status<>> Effects::move_leader(std::string endpoint, uint64_t member) {
+  co_await travel();
+  const Fate fate = draw_fate();
+  Machine* via = world_.reach(machine_, endpoint);
+  if (via == nullptr || fate == Fate::kLostBefore) co_return Failure{kNoAnswer};
+  Status<> answer = world_.move_leader(*via, member);
+  co_await travel();
+  if (fate != Fate::kDone) co_return Failure{kNoAnswer};
+  co_return answer;
+}
+
 Task<Result<std::optional<uint64_t>>> Effects::lock(std::string endpoint, std::string, std::string, int seconds) {
   co_await travel();
   Machine* via = world_.reach(machine_, endpoint);

@@ -243,6 +243,24 @@ Result<uint64_t> World::add(Machine& caller, Machine& via, const std::string& ad
   return member.id;
 }
 
+Status<> World::move_leader(Machine& via, uint64_t id) {
+  const std::string token = via.data->token;
+  if (leader(token, via) != &via) return Failure{"etcdserver: not leader"};
+  const Member* member = find(*via.data->config(), id);
+  if (member == nullptr || member->learner) return Failure{"etcdserver: bad leader transferee"};
+  for (Machine& each : machines_) {
+    if (!active(each) || each.data->token != token || each.data->member_id != id || !connected(via, each)) continue;
+    follow(each.data->log, via.data->log);
+    if (!has_quorum(each)) break;
+    leaders_[token] = &each;
+    each.data->log.push_back(Entry{next_term_++, -1, nullptr});
+    replicate(each, 1.0);
+    say(each.id + " leads");
+    return {};
+  }
+  return Failure{"etcdserver: request timed out, leader transfer took too long"};
+}
+
 Status<> World::promote(Machine& caller, Machine& via, uint64_t id) {
   const std::string token = via.data->token;
   Machine* chief = leader(token, via);

@@ -139,6 +139,7 @@ class World : public Scenario {
   Result<EtcdStatus> status(Machine& via);
   Result<uint64_t> add(Machine& caller, Machine& via, const std::string& address, bool as_learner);
   Status<> promote(Machine& caller, Machine& via, uint64_t member);
+  Status<> move_leader(Machine& via, uint64_t member);
   Status<> remove(Machine& caller, Machine& via, uint64_t member);
   Status<> start(Machine& machine, const node::EtcdStart& how);
   void stop(Machine& machine);

@@ -51,7 +51,8 @@ class World final : public EtcdCluster,
   }
   Task<Result<EtcdStatus>> status(std::string endpoint) override {
     EtcdStatus status;
-    status.cluster_id = status.leader = 1;
+    status.cluster_id = 1;
+    status.leader = leader;
     for (const Member& each : cluster.members)
       if (client_endpoint(each.address) == endpoint) status.member_id = each.id;
     if (status.member_id == 0) co_return Failure{"nobody is there"};
@@ -61,9 +62,19 @@ class World final : public EtcdCluster,
     ++added;
     co_return uint64_t{4};
   }
-  Task<Status<>> promote(std::string, uint64_t) override { co_return Status<>(); }
+  Task<Status<>> promote(std::string, uint64_t member) override {
+    std::ranges::find(cluster.members, member, &Member::id)->learner = false;
+    co_return Status<>();
+  }
+  Task<Status<>> move_leader(std::string endpoint, uint64_t member) override {
+    const std::string& address = std::ranges::find(cluster.members, leader, &Member::id)->address;
+    if (refuses_moves || endpoint != client_endpoint(address)) co_return Failure{"etcdserver: not leader"};
+    leader = member;
+    co_return Status<>();
+  }
   Task<Status<>> remove(std::string, uint64_t member) override {
     std::erase_if(cluster.members, [&](const Member& each) { return each.id == member; });
+    has_removed_leader = has_removed_leader || member == leader;
     removed_after = clock_.monotonic() - locked_;
     co_return Status<>();
   }
@@ -142,6 +153,9 @@ class World final : public EtcdCluster,
   bool disk_full = false;
   bool restored = false;
   bool is_terminating = false;  // as instance metadata says
+  uint64_t leader = 1;
+  bool refuses_moves = false;
+  bool has_removed_leader = false;
   int added = 0;
   int extensions = 0;
   std::function<void()> on_look;  // runs in the middle of each
@@ -243,6 +257,40 @@ TEST_F(EtcdAgentTest, AnUnlistedInstanceLearnsOfItsTerminationFromMetadata) {
   EXPECT_FALSE(agent_.view().terminating);
   world_.is_terminating = true;
   EXPECT_EQ(loop_.run(agent_.step()), (Action{Action::Kind::kRemove, "", 1}));
+}
+
+TEST_F(EtcdAgentTest, ALeaderHandsOverToAMemberThatStaysBeforeItLeaves) {
+  world_.group.instances[0].lifecycle = world_.group.instances[1].lifecycle = "Terminating:Wait";
+  for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
+  EXPECT_TRUE(world_.removed_after);
+  EXPECT_FALSE(world_.has_removed_leader);
+  EXPECT_EQ(world_.leader, 3U);
+}
+
+TEST_F(EtcdAgentTest, ALeaderThatCannotHandOverStillLeaves) {
+  world_.group.instances[0].lifecycle = "Terminating:Wait";
+  world_.refuses_moves = true;
+  for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
+  EXPECT_TRUE(world_.has_removed_leader);
+}
+
+TEST_F(EtcdAgentTest, TheSecondVoterTakesTheLeadershipOnce) {
+  world_.cluster.members.resize(2);
+  world_.cluster.members[0].learner = true;
+  world_.leader = 2;
+  for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
+  EXPECT_EQ(world_.leader, 1U);
+  world_.leader = 2;
+  for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
+  EXPECT_EQ(world_.leader, 2U);
+}
+
+TEST_F(EtcdAgentTest, TheThirdVoterLeavesTheLeadershipWhereItIs) {
+  world_.cluster.members[0].learner = true;
+  world_.leader = 2;
+  for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
+  EXPECT_FALSE(world_.cluster.members[0].learner);
+  EXPECT_EQ(world_.leader, 2U);
 }
 
 TEST_F(EtcdAgentTest, SavesItsDataInTimeIfItMayNotExtendItsHook) {
