@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstring>
 #include <exception>
+#include <filesystem>
 #include <map>
 #include <string>
 #include <vector>
@@ -56,7 +57,9 @@ int main(int argc, char** argv) {
   SystemRandom random;
   Loop loop(clock, nullptr);
   CurlOptions options;
-  options.load_cas = [&] { return trusted_cas(files, environment.look_up()); };
+  std::error_code ignored;
+  const std::string started_in = std::filesystem::current_path(ignored);  // -chdir and stacks change it
+  options.load_cas = [&] { return trusted_cas(files, environment.look_up(), started_in); };
   options.user_agent = std::string("terrace/") + kVersion;
   CurlNetwork network(loop, std::move(options));
   loop.set_waiter(&network);

@@ -31,18 +31,21 @@ void TrustedCas::apply_to(void* easy) const {
   }
 }
 
-TrustedCas trusted_cas(FileSystem& files, const std::function<const char*(const char*)>& look_up) {
+TrustedCas trusted_cas(FileSystem& files, const std::function<const char*(const char*)>& look_up,
+                       const std::string& directory) {
   const auto value_of = [&](const char* name) { return std::string(look_up(name) == nullptr ? "" : look_up(name)); };
   std::vector<std::string> paths;
   for (const char* name : {"CURL_CA_BUNDLE", "SSL_CERT_FILE"}) {
-    if (!value_of(name).empty() && files.exists(value_of(name))) paths.push_back(value_of(name));
+    const std::string path = join_path(directory, value_of(name));
+    if (!value_of(name).empty() && files.exists(path)) paths.push_back(path);
   }
   if (paths.empty()) paths.push_back(system_ca_file(files));
   const std::string folders = value_of("SSL_CERT_DIR");
   if (folders.empty() && paths.front() == paths.back()) return {paths.front(), true, nullptr};
   // libcurl takes one file, and finds certificates in a folder only under their hashes.
-  for (const std::string& folder : split(folders, ':')) {
-    if (folder.empty()) continue;
+  for (const std::string& name : split(folders, ':')) {
+    if (name.empty()) continue;
+    const std::string folder = join_path(directory, name);
     for (const DirectoryEntry& each : files.list(folder).value_or({})) paths.push_back(join_path(folder, each.name));
   }
   std::string all;

@@ -20,7 +20,8 @@ struct TrustedCas {
 };
 
 // As in Terraform, SSL_CERT_FILE replaces the system's file, and the folders in SSL_CERT_DIR its folder. CURL_CA_BUNDLE
-// counts like SSL_CERT_FILE. `look_up` has the shape of getenv.
-TrustedCas trusted_cas(FileSystem& files, const std::function<const char*(const char*)>& look_up);
+// counts like SSL_CERT_FILE. `look_up` has the shape of getenv. Relative paths start from `directory`.
+TrustedCas trusted_cas(FileSystem& files, const std::function<const char*(const char*)>& look_up,
+                       const std::string& directory = {});
 
 }  // namespace terrace

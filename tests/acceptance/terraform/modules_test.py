@@ -133,6 +133,15 @@ class ModulesTest(unittest.TestCase):
         return {each["Key"]: (each["Source"].replace(f"file://{self.repository}", "REPOSITORY").replace(self.host, "HOST"),
                               each.get("Version", ""), each["Dir"]) for each in modules}
 
+    def test_relative_paths_of_cas_start_where_terrace_was_started(self):
+        for name, value in ("SSL_CERT_DIR", "cas"), ("SSL_CERT_FILE", "cas/ca.pem"), ("CURL_CA_BUNDLE", "cas/ca.pem"):
+            with self.subTest(name):
+                self.write(pathlib.Path(self.environment["SSL_CERT_FILE"]).read_text(), "cas/ca.pem")
+                self.write('module "packed" { source = "https://HOST/greeting.tar.gz//sub" }', f"{name}/main.tf")
+                without = self.environment | {"SSL_CERT_FILE": ""}
+                world.Terrace(self.directory, without)(f"-chdir={name}", "get", expect=1)
+                world.Terrace(self.directory, without | {name: value})(f"-chdir={name}", "get", expect=0)
+
     CONFIGURATION = """
         module "whole" { source = "git::REPOSITORY?ref=v1.2.0" }
         module "part" { source = "git::REPOSITORY//sub" }
