@@ -6,8 +6,15 @@ option(TERRACE_UNITY_BUILD "Compile the sources of a folder together" ON)
 add_compile_options(-Wno-subobject-linkage) # GCC takes the sources of a group for headers
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=) # so that ccache serves every clone
 
-# About 3,500 lines. The largest group decides how long an edit takes to compile.
-set(unity_group_bytes 150000)
+# About 4,000 lines. The largest group decides how long an edit takes to compile.
+set(unity_group_bytes 170000)
+# A group's headers cost as much as 1,000 lines. So the small folders that match one of these count as one folder.
+set(joined_folders
+  "src/aws/types/(acm|cloudwatch|efs|kms|secretsmanager)" "src/aws/types/(dynamodb|rds|route53)"
+  "src/cli(/run.*)?" "src/cli/commands/(apps|lab)"
+  "src/cluster/(account|nodes)" "src/cluster/(directory|etcd|names|secrets)" "src/cluster/(selftest|states)"
+  "src/node/(boot|runtime)" "src/node/(database|proxy|repair|updates)"
+  "src/node/apps(/(compat|confinement|history|placement|registry))?" "src/node/apps/(deploy|runs|state|versions)")
 # These are compiled alone: ncurses has macros with common names.
 set(ncurses_sources src/cli/commands/cluster/menu_command.cpp src/cli/commands/lab/lab_status.cpp)
 
@@ -19,6 +26,11 @@ function(terrace_group_files prefix)
   list(SORT files)
   foreach(file ${files})
     cmake_path(GET file PARENT_PATH folder)
+    foreach(pattern ${joined_folders})
+      if(folder MATCHES "^${pattern}$")
+        set(folder ${pattern})
+      endif()
+    endforeach()
     if(file IN_LIST ncurses_sources)
       set(folder ${file})
     endif()

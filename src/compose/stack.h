@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/result.h"
 #include "compose/labels.h"
 #include "compose/project.h"
 

@@ -7,6 +7,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/wait.h"
+#include "node/apps/compat/compose.h"
 
 namespace terrace::cluster {
 

@@ -24,7 +24,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr Duration kProbeTimeout = std::chrono::seconds(5);
+constexpr Duration kNodeProbeTimeout = std::chrono::seconds(5);
 constexpr size_t kMaxProbes = 100;  // in one pass
 constexpr size_t kMaxAgentResponse = 64U << 10U;
 constexpr size_t kMaxEtcdMetrics = 4U << 20U;
@@ -146,7 +146,7 @@ Task<void> NodeObserver::ask_members(const Cluster* cluster, RepairView* view) {
 Task<HttpResult> NodeObserver::get(std::string url, TlsFiles tls, size_t limit) {
   HttpRequest request;
   request.url = std::move(url);
-  request.timeout = request.connect_timeout = kProbeTimeout;
+  request.timeout = request.connect_timeout = kNodeProbeTimeout;
   request.use_proxy = false;
   request.tls = std::move(tls);
   request.max_body_bytes = limit;
@@ -162,7 +162,7 @@ Task<void> NodeObserver::probe(RepairNode* node) {
   node->disk_fault.clear();
   SocketAddress address{node->address, parts_.agent_port};
   const Result<std::unique_ptr<Stream>> connected =
-      co_await connect_stream(parts_.readiness, std::move(address), kProbeTimeout);
+      co_await connect_stream(parts_.readiness, std::move(address), kNodeProbeTimeout);
   if (!connected.ok()) {
     if (connected.error().code == Error::kRefused) node->agent = AgentProbe::kRefused;
     co_return;

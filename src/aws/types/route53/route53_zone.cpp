@@ -37,7 +37,7 @@ constexpr const char* kAssociationTable = R"(
   timeouts create=30m delete=30m
 )";
 
-constexpr TagCalls kTags{"route53", "ChangeTagsForResource", "ChangeTagsForResource", "AddTags", "RemoveTagKeys"};
+constexpr TagCalls kZoneTags{"route53", "ChangeTagsForResource", "ChangeTagsForResource", "AddTags", "RemoveTagKeys"};
 
 Json zone_params(const std::string& id) {
   Json params = Json::object();
@@ -104,7 +104,7 @@ Task<bool> create_zone(Context& c) {
     if (!ok) co_return false;
   }
   Json object = tagged(c.text("id"));
-  bool tagged_too = co_await update_tags(c, kTags, std::move(object));
+  bool tagged_too = co_await update_tags(c, kZoneTags, std::move(object));
   co_return tagged_too;
 }
 
@@ -188,7 +188,7 @@ Task<bool> update_zone(Context& c) {
     if (!ok) co_return false;
   }
   Json object = tagged(c.text("id"));
-  bool ok = co_await update_tags(c, kTags, std::move(object));
+  bool ok = co_await update_tags(c, kZoneTags, std::move(object));
   co_return ok;
 }
 
