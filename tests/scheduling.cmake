@@ -38,10 +38,10 @@ endfunction()
 
 # What several tests need is made once, by a fixture. Its label keeps it out of runs that do not need it.
 terrace_test(fixture/last_release computing 9000 ${python} ${PROJECT_SOURCE_DIR}/tests/harness/releases.py)
-set_tests_properties(fixture/last_release PROPERTIES FIXTURES_SETUP last_release LABELS extended TIMEOUT 3600)
+set_tests_properties(fixture/last_release PROPERTIES FIXTURES_SETUP last_release LABELS extended)
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   terrace_test(fixture/packages computing 9000
     ${PROJECT_SOURCE_DIR}/terrace-dev package -no-build ${PROJECT_BINARY_DIR}/packages)
-  set_tests_properties(fixture/packages PROPERTIES FIXTURES_SETUP packages LABELS extended TIMEOUT 3600)
+  set_tests_properties(fixture/packages PROPERTIES FIXTURES_SETUP packages LABELS extended)
   list(APPEND test_environment TERRACE_TEST_PACKAGES=${PROJECT_BINARY_DIR}/packages)
 endif()

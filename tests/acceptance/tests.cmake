@@ -1,7 +1,11 @@
 # Tests of the whole program against an emulated AWS. Each FOLDER/NAME_test.py is the test acceptance/NAME.
 
 # `check` runs these, which touch each part of the product once. All others have the label "extended".
-set(quick_tests language requests)
+set(quick_tests
+  language state modules module_tests plugins json reference
+  strict data backend
+  stacks requests doctor keys roll upgrade https compose backups alarms pages
+  agent ignition terraced/one_node_forms_a_cluster_of_one apps/Life)
 # These mostly wait for timers, and are in the pool "waiting" (scheduling.cmake).
 set(waiting_tests terraced lab lab_systemd containers apps partition configuration node_policies ignition
   forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_faults ci)
@@ -9,12 +13,12 @@ set(waiting_tests terraced lab lab_systemd containers apps partition configurati
 set(split_tests terraced lab containers partition apps)
 # These take the longest, and start first.
 set(long_tests referee stock recorded lives types_1 types_2 answers_1 answers_2 adopt kill life operator permissions
-  certs health selftest edits faults saved_plan variables team lost_states clone large)
+  certs health selftest edits faults saved_plan variables team lost_states clone large older_providers advice)
 # These need a fixture next to the emulator.
 set(packages_tests package container_image arm64_agent)
 set(last_release_tests node_config)
 
-set(timeout 1500)
+set(timeout 2700) # next to the labs, a computing test may get a tenth of a processor
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
   set(timeout 6000)
 endif()
@@ -71,5 +75,11 @@ foreach(script ${scripts})
     endforeach()
   else()
     acceptance_test(${name} ${script})
+  endif()
+endforeach()
+
+foreach(test ${quick_tests})
+  if(NOT TEST acceptance/${test})
+    message(FATAL_ERROR "quick_tests names acceptance/${test}, which does not exist. Choose another test of that part.")
   endif()
 endforeach()
