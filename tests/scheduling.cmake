@@ -7,7 +7,7 @@
 #
 # Within a pool, the test with the highest COST starts first. JOBS in the environment stands for the processors.
 cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
-if(DEFINED ENV{JOBS})
+if("$ENV{JOBS}" MATCHES "^[1-9][0-9]*$")
   set(processors $ENV{JOBS})
 endif()
 math(EXPR lab_slots "(3 * ${processors} + 1) / 2")
