@@ -84,7 +84,8 @@ terrace_share_templates()
 include(cmake/generated.cmake)
 
 # These layers mostly wait for the network. Optimised for size, they compile in three quarters of the time.
-foreach(layer modules plugins tftest aws_provider backends compose records node lab cluster cli)
+# With cli among them, large plans take 5% longer.
+foreach(layer modules plugins tftest aws_provider backends compose records node lab cluster)
   target_compile_options(${layer} PRIVATE $<$<CONFIG:Release>:-Os>)
 endforeach()
 
