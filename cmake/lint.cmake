@@ -1,4 +1,4 @@
-# The target `tidy` runs clang-tidy on the new C++ files, in groups as the unity build makes them. Each has a stamp file,
+# The target `tidy` runs clang-tidy on the new C++ files, in groups like the unity build's. Each has a stamp file,
 # so a group is read again only after a change of one of its files or of a header that it includes.
 execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/new-files OUTPUT_VARIABLE files ERROR_QUIET)
 string(REPLACE "\n" ";" files "${files}")

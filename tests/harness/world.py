@@ -46,7 +46,7 @@ class Moto:
     stands. It refuses what AWS refuses (strict.py)."""
 
     first = None
-    ticks = 0  # the processor time of the closed ones
+    seconds = 0  # the processor time of the closed ones
 
     def __init__(self, host="127.0.0.1", of=None):
         self.host = host
@@ -64,7 +64,7 @@ class Moto:
         if cls.first is None and SHARED in os.environ:
             cls.first = int(pathlib.Path(os.environ[SHARED]).read_text())
             # Its copies are no descendants of this process, so measure.py misses them.
-            atexit.register(lambda: print(f"\nProcessor time: {Moto.ticks / os.sysconf('SC_CLK_TCK'):.1f} s in emulators"))
+            atexit.register(lambda: print(f"\nProcessor time: {Moto.seconds:.1f} s in emulators"))
         if cls.first is None:
             process, cls.first = start_emulator(os.getpid())
             atexit.register(process.wait)
@@ -169,7 +169,8 @@ class Moto:
         ask(self.port, "/moto-api/reset", self.host)
 
     def close(self):
-        Moto.ticks += sum(map(int, pathlib.Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+        user, system = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        Moto.seconds += (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
         signal.pidfd_send_signal(self.process, signal.SIGKILL)
         select.select([self.process], [], [])
         os.close(self.process)
