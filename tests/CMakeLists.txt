@@ -2,7 +2,7 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 include(scheduling.cmake)
 
-# The tests' own sources are not optimised, which halves their compile time.
+# The tests' own sources are not optimised, so that they compile faster.
 set(unoptimised $<$<CONFIG:Release>:-O0>)
 
 # What several test programs share.
