@@ -56,11 +56,11 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  applications_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
-                                            effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
-                                            parts.root, log_, parts.groups, parts.activity, *parts.watch,
-                                            [this] { return agent_.view().state_in_etcd; },
-                                            [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
+  terms_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
+                                     effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
+                                     parts.root, log_, parts.groups, parts.activity, *parts.watch,
+                                     [this] { return agent_.view().state_in_etcd; },
+                                     [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
 }
 
 Task<void> Containers::run() {
@@ -90,7 +90,7 @@ Task<void> Containers::run() {
                                           parts_.settings.instance, parts_.groups == nullptr});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
-  if (applications_) parts_.effects.loop.spawn(watch_for_work());
+  if (terms_) parts_.effects.loop.spawn(watch_for_work());
   parts_.effects.loop.spawn(exporter_.run());
   co_await agent_.run();
 }
@@ -153,8 +153,10 @@ Task<void> Containers::watch_for_termination() {
 
 Task<void> Containers::watch_for_work() {
   while (!ended_) {
+    if (!agent_.view().engine.leads()) terms_->end();
+    const std::shared_ptr<Applications> term = terms_->current();
     bool has_work = false;
-    if (agent_.view().engine.leads()) has_work = co_await applications_->has_new_work();
+    if (term) has_work = co_await term->has_new_work();
     if (has_work) agent_.hurry();
     co_await parts_.effects.loop.sleep(kChangePollInterval);
   }
@@ -172,7 +174,7 @@ Task<void> Containers::reconcile(bool became_leader) {
   std::vector<Departure> leaving = departures_in(agent_.view());
   const Status<> released = co_await catch_exceptions(departures_.reconcile(std::move(leaving)));
   warnings_.check("draining nodes that are leaving", released);
-  if (applications_) co_await applications_->reconcile(became_leader);
+  if (terms_) co_await terms_->reconcile(became_leader);
 }
 
 std::optional<std::set<std::string>> Containers::served_routes() const {
@@ -270,8 +272,8 @@ void Containers::metrics(Metrics& metrics) const {
                 engine.state == Engine::State::kActive ? 1 : 0);
   metrics.gauge("swarm_is_manager", "Whether this node is a manager of the swarm.", engine.manager ? 1 : 0);
   metrics.gauge("swarm_is_leader", "Whether this node's Docker leads the swarm.", engine.leads() ? 1 : 0);
-  if (!engine.leads() || !applications_) return;
-  const AppsReport report = applications_->report();
+  if (!engine.leads() || !terms_ || !terms_->current()) return;
+  const AppsReport report = terms_->current()->report();
   const auto label = [](const AppReport& app) { return "app=" + json_text(nlohmann::json(app.name)); };
   for (const AppReport& app : report.applications)
     metrics.gauge("app_tasks_running", "Running tasks of an application.", static_cast<double>(app.running()),

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "aws/client.h"
-#include "node/apps/applications.h"
 #include "node/apps/data/writer_pause.h"
+#include "node/apps/leader_terms.h"
 #include "node/apps/placement/handover.h"
 #include "node/apps/worker_reporter.h"
 #include "node/exporter.h"
@@ -92,10 +92,10 @@ class Containers final : public Reporter {
   SwarmAgent agent_;
   Departures departures_;
   Exporter exporter_;
-  std::optional<Applications> applications_;  // only on nodes that can lead the swarm
-  std::optional<Proxy> proxy_;                // only on workers, once run() was called
-  std::optional<RoleEndpoint> roles_;         // on workers and admiral nodes, once run() was called
-  std::optional<WorkerReporter> reporter_;    // once run() was called
+  std::optional<LeaderTerms> terms_;        // only on nodes that can lead the swarm
+  std::optional<Proxy> proxy_;              // only on workers, once run() was called
+  std::optional<RoleEndpoint> roles_;       // on workers and admiral nodes, once run() was called
+  std::optional<WorkerReporter> reporter_;  // once run() was called
   WriterPause pause_{parts_.effects.loop, docker_, log_};
   DockerProbes probes_{docker_, parts_.effects.network, parts_.effects.network, parts_.root, parts_.settings.address};
   RebootTrial trial_{probes_,

@@ -15,6 +15,7 @@ Applications::Applications(const Parts& parts)
       log_(parts.log),
       etcd_(parts.etcd),
       endpoint_(client_endpoint(parts.settings.address)),
+      tasks_(parts.loop),
       stacks_(parts.store, parts.watch, parts.clock),
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
       observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.has_old_agents, parts.log),
@@ -26,7 +27,7 @@ Applications::Applications(const Parts& parts)
                   parts.settings, stacks_.settings()),
       volumes_(parts.store, *parts.groups, parts.docker, observed_, parts.log),
       deployer_(
-          parts.loop,
+          parts.clock, tasks_,
           {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
            observed_, volumes_.ledger(), stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
           desired_, observed_, parts.hurry),
@@ -38,11 +39,11 @@ Applications::Applications(const Parts& parts)
                      "",
                      parts.client.config().endpoint_url,
                      {"", parts.settings.shared_folder}}}),
-      data_({parts.loop, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_, observed_,
-             desired_, volumes_, runs_, parts.log, parts.hurry}),
+      data_({parts.loop, tasks_, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_,
+             observed_, desired_, volumes_, runs_, parts.log, parts.hurry}),
       database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
                          parts.settings, join_path(parts.root, "run/docker.sock")}),
-      databases_(parts.loop, parts.store, database_effects_, parts.log),
+      databases_(parts.clock, tasks_, parts.store, database_effects_, parts.log),
       rebalancer_(parts.docker, observed_, history_, parts.clock, parts.log),
       routes_(parts.docker, observed_, history_, parts.clock, parts.log),
       gossip_(parts.docker, observed_, parts.clock),
@@ -50,7 +51,7 @@ Applications::Applications(const Parts& parts)
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
           [this] { return volumes_.read_all_volumes(); }, parts.log),
       publisher_(parts.store, parts.clock, *parts.activity),
-      logs_(parts.loop, parts.store, parts.docker, observed_,
+      logs_(parts.clock, tasks_, parts.store, parts.docker, observed_,
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
       warnings_(parts.log) {}
 
@@ -67,20 +68,8 @@ Task<bool> Applications::run_reading_stage(const char* subject, Task<Status<>> s
   co_return done.ok();
 }
 
-Task<void> Applications::reconcile(bool became_leader) {
+Task<void> Applications::reconcile() {
   unreadable_.clear();
-  if (became_leader) {
-    stacks_.reset();
-    desired_.reset();
-    observed_.reset();
-    history_.reset();
-    repository_.reset();
-    volumes_.reset();
-    runs_.reset();
-    data_.reset();
-    databases_.reset();
-    publisher_.reset();
-  }
   const Result<bool> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification

@@ -28,6 +28,7 @@
 
 namespace terrace::node {
 
+// Lives for one term of leadership (node/apps/leader_terms.h), and owns that term's controllers and their tasks.
 class Applications {
  public:
   struct Parts {
@@ -53,8 +54,12 @@ class Applications {
   };
   explicit Applications(const Parts& parts);
 
-  // Runs one reconcile pass. Deployments continue in the background. `became_leader` discards the cached state.
-  Task<void> reconcile(bool became_leader);
+  // Runs one reconcile pass. Deployments continue in the background.
+  Task<void> reconcile();
+  // Returns whether a step of a deploy or of a database is running.
+  bool is_busy() const { return deployer_.is_busy() || databases_.is_busy(); }
+  // Waits for all background tasks. No pass may follow.
+  Task<void> join() { return tasks_.join(); }
   // Returns whether the next pass has new work. Call it between the passes.
   Task<bool> has_new_work();
   // Returns the status as of the last pass.
@@ -78,6 +83,7 @@ class Applications {
   Log& log_;
   EtcdClient& etcd_;
   std::string endpoint_;
+  TaskGroup tasks_;
   StackSettingsCache stacks_;
   DesiredState desired_;
   ObservedState observed_;

@@ -50,7 +50,7 @@ std::string since_text(const std::string& time) {
 void LogResponder::start() {
   if (is_running_) return;
   is_running_ = true;
-  loop_.spawn(run());
+  tasks_.add(run());
 }
 
 Task<void> LogResponder::run() {
@@ -80,13 +80,13 @@ Task<void> LogResponder::respond_to_all() {
     const Status<> put = co_await answer.write(store_, std::move(response));
     warnings_.check("answering a request for logs", put);
     if (!put.ok()) continue;
-    responses_[answer.key] = loop_.clock().monotonic();
+    responses_[answer.key] = clock_.monotonic();
     const Status<> erased = co_await store_.erase(key);
     warnings_.check("requests for logs", erased);
   }
   const std::map<std::string, Duration> responses = responses_;
   for (const auto& [key, time] : responses) {
-    if (loop_.clock().monotonic() - time < kResponseLifetime) continue;
+    if (clock_.monotonic() - time < kResponseLifetime) continue;
     const Status<> erased = co_await store_.erase(key);
     if (erased.ok()) responses_.erase(key);
   }
@@ -97,7 +97,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
   const Json services = observed_.docker().services;
   const Json tasks = observed_.docker().tasks;
   const std::string selector = request.app + "_" + request.service;
-  const Duration began = loop_.clock().monotonic();
+  const Duration began = clock_.monotonic();
   std::set<std::string> ready_nodes = ready_node_ids(observed_.docker().nodes);
   bool is_found = false;
   for (const Json& service : services) {
@@ -114,7 +114,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
       query.task = id_of_task(tasks, query.service, request.task);
       if (query.task.empty()) co_return LogResponse{{}, "Docker no longer has the task " + request.task};
     }
-    if (loop_.clock().monotonic() - began >= kMaxFollowTime) ready_nodes.clear();
+    if (clock_.monotonic() - began >= kMaxFollowTime) ready_nodes.clear();
     LogResponse own = co_await read_swarm_logs(docker_, query, ready_nodes);
     if (is_search(request)) select_lines(request, &own.lines);
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());

@@ -14,9 +14,15 @@ namespace terrace::node {
 
 class LogResponder {
  public:
-  LogResponder(Loop& loop, BucketStore& store, DockerEngine& docker, const ObservedState& observed,
-               RequestLogs requests, Log& log)
-      : loop_(loop), store_(store), docker_(docker), observed_(observed), requests_(std::move(requests)), log_(log) {}
+  LogResponder(const Clock& clock, TaskGroup& tasks, BucketStore& store, DockerEngine& docker,
+               const ObservedState& observed, RequestLogs requests, Log& log)
+      : clock_(clock),
+        tasks_(tasks),
+        store_(store),
+        docker_(docker),
+        observed_(observed),
+        requests_(std::move(requests)),
+        log_(log) {}
 
   // Responds to all pending requests in the background, unless it is already doing so. Also deletes its responses
   // that are an hour old.
@@ -27,7 +33,8 @@ class LogResponder {
   Task<void> respond_to_all();
   Task<LogResponse> logs_of(LogRequest request);
 
-  Loop& loop_;
+  const Clock& clock_;
+  TaskGroup& tasks_;
   BucketStore& store_;
   DockerEngine& docker_;
   const ObservedState& observed_;

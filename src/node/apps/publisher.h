@@ -25,8 +25,6 @@ class StatusPublisher {
   // Sets the report's time and writes it. An unchanged report is written as a heartbeat, at the activity's interval.
   // A change of the usage alone waits for that, unless an operator is active. `usage` is called only then.
   Task<Status<>> publish(AppsReport report, std::function<Usage()> usage = {});
-  // Makes the next publish() write.
-  void reset() { published_.reset(); }
 
  private:
   DurableStore& store_;

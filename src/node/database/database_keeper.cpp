@@ -16,7 +16,7 @@ constexpr int64_t kSentUrlPollSeconds = 10;
 }  // namespace
 
 int64_t DatabaseKeeper::now() const {
-  return whole_seconds(loop_.clock().wall());
+  return whole_seconds(clock_.wall());
 }
 
 DatabaseRecord DatabaseKeeper::record_of(const std::string& app) const {
@@ -70,7 +70,7 @@ std::vector<std::string> DatabaseKeeper::problems() const {
 
 void DatabaseKeeper::start(Outcome work) {
   is_busy_ = true;
-  loop_.spawn(run_in_background(std::move(work)));
+  tasks_.add(run_in_background(std::move(work)));
 }
 
 Task<void> DatabaseKeeper::run_in_background(Outcome work) {

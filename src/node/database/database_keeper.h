@@ -21,16 +21,16 @@ class DatabaseKeeper {
   // Returns whether a service, task, run or deploy of an application may have a version of its secret.
   using IsUsed = std::function<bool(const std::string& app, const std::string& version)>;
 
-  DatabaseKeeper(Loop& loop, DurableStore& store, DatabaseEffects& effects, Log& log, DatabasePolicy policy = {})
-      : loop_(loop), store_(store), effects_(effects), log_(log), policy_(policy) {}
+  DatabaseKeeper(const Clock& clock, TaskGroup& tasks, DurableStore& store, DatabaseEffects& effects, Log& log,
+                 DatabasePolicy policy = {})
+      : clock_(clock), tasks_(tasks), store_(store), effects_(effects), log_(log), policy_(policy) {}
 
   // Starts the next step for one of `apps`, unless a step is running. What `is_used` knows must have been observed
   // after the last step ended.
   void reconcile(const std::set<std::string>& apps, const IsUsed& is_used);
   bool is_busy() const { return is_busy_; }
   const DatabaseBook& book() const { return book_; }
-  // Makes the keeper read its book, the secrets and the requests again: before its next step, or once it has none.
-  void reset() { must_read_ = true; }
+  // Makes the keeper read its book, the secrets and the requests again, once it has no step to take.
   void expect_requests() { should_read_ = true; }
 
   // Returns whole sentences.
@@ -52,7 +52,8 @@ class DatabaseKeeper {
   Outcome remove_password(std::string app, DatabaseRecord after);
   Outcome record_failure(std::string app, DatabaseRecord record, std::string error);
 
-  Loop& loop_;
+  const Clock& clock_;
+  TaskGroup& tasks_;
   DurableStore& store_;
   DatabaseEffects& effects_;
   Log& log_;

@@ -48,7 +48,10 @@ class DatabaseWorld : public Scenario {
   class Node final : public DurableStore, public node::DatabaseEffects {
    public:
     Node(DatabaseWorld& world, const std::string& name)
-        : world_(world), log_(world, name), keeper(world.loop_, *this, *this, log_, world.policy_) {}
+        : world_(world),
+          log_(world, name),
+          tasks_(world.loop_),
+          keeper(world.loop_.clock(), tasks_, *this, *this, log_, world.policy_) {}
 
     Task<Result<std::optional<StoredObject>>> get(std::string, size_t) override {
       const bool arrives = co_await travel();
@@ -145,6 +148,7 @@ class DatabaseWorld : public Scenario {
 
     DatabaseWorld& world_;
     TraceLog log_;
+    TaskGroup tasks_;
     int checked_hand_sets_ = 0;  // how many values had been set by hand at its last read
 
    public:

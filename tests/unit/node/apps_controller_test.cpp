@@ -9,7 +9,7 @@
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/apps/applications.h"
+#include "node/apps/leader_terms.h"
 #include "node/apps/registry/ecr_login.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
@@ -207,6 +207,10 @@ class AppsController : public testing::Test {
     loop_.run(settle());
     EXPECT_FALSE(deployer_.is_busy());
   }
+  Applications::Parts term_parts() {
+    return {loop_, clock_,  files_,    random_, fake_, fake_,    client_,    store_,
+            etcd_, docker_, settings_, root_,   log_,  &groups_, &activity_, watch_};
+  }
   AppRecord stored_record(const std::string& app) {
     return from_text<AppRecord>(fake_.etcd.at(kAppRecordKeys + app).text).value();
   }
@@ -240,8 +244,10 @@ class AppsController : public testing::Test {
   StackSettings stacks_;
   test::MemoryFileSystem memory_;
   int hurries_ = 0;
+  TaskGroup tasks_{loop_};
   Deployer deployer_{
-      loop_,
+      clock_,
+      tasks_,
       {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
       desired_,
       observed_,
@@ -337,7 +343,6 @@ TEST_F(AppsController, RepositorySyncChangesNothingFromACheckoutThatMayBeStale) 
   };
   commit("shop", kCompose);
   commit("broken", "services: [");
-  sync.reset();
   ASSERT_TRUE(loop_.run(sync.reconcile()).ok());
   EXPECT_THAT(fake_.bucket, IsEmpty()) << "the desired state is not loaded yet";
   const std::string first = version_after(seconds(0));
@@ -456,9 +461,9 @@ TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
   for (const std::string& text : {to_text(forged), std::string("damaged"), std::string()}) {
     fake_.etcd[std::string(kAppRecordKeys) + "shop"].text = text;
     if (text.empty()) fake_.etcd.clear();
-    observed_.reset();  // as on a new leader
-    refresh_after(seconds(2));
-    EXPECT_EQ(observed_.records(), (AppRecords{{"shop", deployed}}));
+    RecordStore records = record_store();  // as on a new leader
+    ASSERT_TRUE(loop_.run(records.refresh()).ok());
+    EXPECT_EQ(records.records(), (AppRecords{{"shop", deployed}}));
   }
 }
 
@@ -601,7 +606,7 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
 
 TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   SeededRandom random(1);
-  LogResponder responder(loop_, store_, docker_, observed_, {loop_, fake_, random, etcd_, "etcd:2379"}, log_);
+  LogResponder responder(clock_, tasks_, store_, docker_, observed_, {loop_, fake_, random, etcd_, "etcd:2379"}, log_);
   const std::string requests = kLogRequest.prefix();
   const std::string responses = kLogResponse.prefix();
   run_on_one_of_two_nodes();
@@ -696,18 +701,43 @@ TEST_F(AppsController, ADeployAlsoWatchesCompositeAlarms) {
 }
 
 TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
-  Applications applications({loop_, clock_, files_, random_, fake_, fake_, client_, store_, etcd_, docker_, settings_,
-                             root_, log_, &groups_, &activity_, watch_});
+  LeaderTerms terms(term_parts());
   request("shop", "v1");
-  loop_.run(applications.reconcile(true));
+  loop_.run(terms.reconcile(true));
   loop_.run(settle());
   EXPECT_EQ(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->applications.at(0).state, "deploying");
   fake_.has_bucket = false;
   fake_.etcd.clear();
-  loop_.run(applications.reconcile(true));
+  loop_.run(terms.reconcile(true));
   loop_.run(settle());
   EXPECT_THAT(fake_.etcd, IsEmpty());
   EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+}
+
+Task<void> regain_lead_during_deploy(LeaderTerms& terms, std::weak_ptr<Applications>& first) {
+  co_await terms.reconcile(true);
+  first = terms.current();
+  EXPECT_TRUE(terms.current()->is_busy());
+  co_await terms.reconcile(true);
+  EXPECT_FALSE(terms.current()) << "the next term waits, but its caller does not";
+  EXPECT_FALSE(first.expired());
+}
+
+TEST_F(AppsController, ATermOutlivesItsTasksAndTheNextWaitsForItsDeploy) {
+  LeaderTerms terms(term_parts());
+  request("shop", "v1");
+  std::weak_ptr<Applications> term;
+  loop_.run(regain_lead_during_deploy(terms, term));
+  loop_.run(settle());
+  EXPECT_TRUE(term.expired());
+  EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
+
+  loop_.run(terms.reconcile(false));
+  term = terms.current();
+  EXPECT_FALSE(term.expired());
+  terms.end();
+  loop_.run(settle());
+  EXPECT_TRUE(term.expired());
 }
 
 // A listed application runs v1, after v2 has failed. Something then happens to one record, and a new leader starts.
@@ -741,10 +771,9 @@ class AppsDamage : public AppsController {
   AppsReport lead() {
     fake_.etcd.clear();  // its copy would make up for a deleted record
     fake_.bucket.erase(kAppsReport.key);
-    Applications applications({loop_, clock_, files_, random_, fake_, fake_, client_, store_, etcd_, docker_, settings_,
-                               root_, log_, &groups_, &activity_, watch_});
+    LeaderTerms terms(term_parts());
     for (int pass = 0; pass < 4; ++pass) {
-      loop_.run(applications.reconcile(pass == 0));
+      loop_.run(terms.reconcile(pass == 0));
       loop_.run(settle());
     }
     return kAppsReport.parse(fake_.bucket[kAppsReport.key]).value();

@@ -88,7 +88,8 @@ class Databases : public testing::Test {
   VirtualWaiter waiter_{clock_};
   Loop loop_{clock_, &waiter_};
   FakeWorld world_;
-  DatabaseKeeper keeper_{loop_, world_, world_, world_};
+  TaskGroup tasks_{loop_};
+  DatabaseKeeper keeper_{clock_, tasks_, world_, world_, world_};
   std::set<std::string> apps_ = {"shop"};
   bool is_used_ = false;
 };
@@ -146,7 +147,7 @@ TEST_F(Databases, ADamagedOrLostBookChangesNoPassword) {
   run_for(seconds(10));
   const std::map<std::string, std::string> before = world_.passwords;
   world_.book.value().body = "{}";
-  keeper_.reset();
+  keeper_.expect_requests();
   run_for(seconds(5));
   EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("databases.json is damaged")));
   world_.book.reset();

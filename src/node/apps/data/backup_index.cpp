@@ -13,9 +13,9 @@ constexpr int kIndexFailuresTolerated = 5;
 }  // namespace
 
 void BackupIndex::refresh(const std::string& bucket) {
-  if (is_reading_ || loop_.clock().monotonic() < due_) return;
+  if (is_reading_ || clock_.monotonic() < due_) return;
   is_reading_ = true;
-  loop_.spawn(read_in_background(bucket));
+  tasks_.add(read_in_background(bucket));
 }
 
 Task<void> BackupIndex::read_in_background(std::string bucket) {
@@ -28,7 +28,7 @@ Task<Status<>> BackupIndex::read(std::string bucket) {
   const uint64_t number = ++reads_;
   const std::string all;
   Result<BackupListing> listed = co_await catch_exceptions(list_backups(store, all, listing_));
-  due_ = loop_.clock().monotonic() + (listed.ok() && listed->damaged.empty() ? kIndexInterval : kIndexRetryDelay);
+  due_ = clock_.monotonic() + (listed.ok() && listed->damaged.empty() ? kIndexInterval : kIndexRetryDelay);
   failures_ = listed.ok() ? 0 : failures_ + 1;
   if (!listed.ok()) co_return Failure{error_ = listed.error()};
   if (number != reads_) co_return Status<>();

@@ -13,17 +13,13 @@ namespace terrace::node {
 
 class BackupIndex {
  public:
-  BackupIndex(Loop& loop, aws::Client& client) : loop_(loop), client_(client) {}
+  BackupIndex(const Clock& clock, TaskGroup& tasks, aws::Client& client)
+      : clock_(clock), tasks_(tasks), client_(client) {}
 
   // Begins to read the bucket, if that is due.
   void refresh(const std::string& bucket);
   // Reads it at once. For after a change.
   Task<Status<>> read(std::string bucket);
-  // Discards the cache.
-  void reset() {
-    backups_.reset();
-    due_ = Duration{0};
-  }
 
   // Returns null until the bucket has been read.
   const AppBackups* backups() const { return backups_ ? &*backups_ : nullptr; }
@@ -32,7 +28,8 @@ class BackupIndex {
  private:
   Task<void> read_in_background(std::string bucket);
 
-  Loop& loop_;
+  const Clock& clock_;
+  TaskGroup& tasks_;
   aws::Client& client_;
   BackupListing listing_;
   std::optional<AppBackups> backups_;

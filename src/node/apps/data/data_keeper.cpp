@@ -48,13 +48,6 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* 
 
 }  // namespace
 
-void DataKeeper::reset() {
-  book_.reset();
-  index_.reset();
-  background_.clear();
-  lists_requests_ = true;
-}
-
 DataView DataKeeper::view() const {
   return {whole_seconds(parts_.loop.clock().wall()),
           parts_.observed.docker(),

@@ -20,6 +20,7 @@ class DataKeeper final : public DataRuns {
  public:
   struct Parts {
     Loop& loop;
+    TaskGroup& tasks;
     Random& random;
     aws::Client& client;
     BucketStore& store;
@@ -39,8 +40,6 @@ class DataKeeper final : public DataRuns {
   Task<Status<>> load() { return book_.load(); }
   // Takes at most one step of each job. The book, the runs, the ledger and the settings must be loaded.
   Task<Status<>> reconcile(bool is_deploying);
-  // Discards the cache.
-  void reset();
   // Makes the next pass look for requests.
   void expect_requests() { lists_requests_ = true; }
 
@@ -79,7 +78,7 @@ class DataKeeper final : public DataRuns {
 
   Parts parts_;
   CachedRecord<DataBook> book_{parts_.store, kDataBook};
-  BackupIndex index_{parts_.loop, parts_.client};
+  BackupIndex index_{parts_.loop.clock(), parts_.tasks, parts_.client};
   DataAccess access_{parts_.client, parts_.docker, parts_.settings};
   std::map<std::string, DataRequest> requests_;  // by ID
   bool lists_requests_ = true;

@@ -48,7 +48,7 @@ DataKeeper::Progress DataKeeper::in_background(const DataJob& job,
   std::shared_ptr<Progress>& outcome = background_[run_of(job).id];
   if (!outcome) {
     outcome = std::make_shared<Progress>(done_if(false));
-    parts_.loop.spawn(store_outcome(outcome, work(), parts_.hurry));
+    parts_.tasks.add(store_outcome(outcome, work(), parts_.hurry));
   }
   return *outcome;
 }

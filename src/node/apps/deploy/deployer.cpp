@@ -14,7 +14,7 @@
 namespace terrace::node {
 
 int64_t Deployer::now() const {
-  return whole_seconds(loop_.clock().wall());
+  return whole_seconds(clock_.wall());
 }
 
 std::string Deployer::listing_of(const std::string& app) const {
@@ -164,7 +164,7 @@ Task<Status<>> Deployer::start(std::string app, AppStep step) {
   if (step.move == AppMove::kPrune) work = prune(app, record);
   if (step.move == AppMove::kRemove) work = remove(app);
   if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
-  loop_.spawn(run_in_background(std::move(work)));
+  tasks_.add(run_in_background(std::move(work)));
   co_return Status<>();
 }
 

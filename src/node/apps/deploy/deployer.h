@@ -19,9 +19,10 @@ namespace terrace::node {
 class Deployer {
  public:
   // It calls `hurry` when a step has ended, and the next one need not wait for Docker.
-  Deployer(Loop& loop, const AppDeployment::Parts& parts, DesiredState& desired, ObservedState& observed,
-           std::function<void()> hurry)
-      : loop_(loop),
+  Deployer(const Clock& clock, TaskGroup& tasks, const AppDeployment::Parts& parts, DesiredState& desired,
+           ObservedState& observed, std::function<void()> hurry)
+      : clock_(clock),
+        tasks_(tasks),
         client_(parts.client),
         store_(parts.store),
         docker_(parts.docker),
@@ -56,7 +57,8 @@ class Deployer {
   void note_missing_record(const std::string& app);
   std::string listing_of(const std::string& app) const;
 
-  Loop& loop_;
+  const Clock& clock_;
+  TaskGroup& tasks_;
   aws::Client& client_;
   BucketStore& store_;
   DockerEngine& docker_;

@@ -16,11 +16,6 @@ constexpr Duration kCheckoutLag = std::chrono::minutes(2);
 
 }  // namespace
 
-void RepositorySync::reset() {
-  leader_since_ = clock_.monotonic();
-  synced_.reset();
-}
-
 Task<Status<>> RepositorySync::reconcile() {
   const Duration now = clock_.monotonic();
   std::error_code no_link;

@@ -25,10 +25,9 @@ class RepositorySync {
         settings_(settings),
         stacks_(stacks) {}
 
-  // Stores new versions and their desired state, when the checkout has changed and once a minute.
+  // Stores new versions and their desired state, when the checkout has changed and once a minute. In the first two
+  // minutes of a term, only new applications are added.
   Task<Status<>> reconcile();
-  // Starts a new term as the leader. In its first two minutes, only new applications are added.
-  void reset();
   // Returns sentences about the parts of the repository that are not deployed.
   const std::vector<std::string>& problems() const { return problems_; }
 
@@ -40,7 +39,7 @@ class RepositorySync {
   std::string checkout_;
   const Settings& settings_;
   const StackSettings& stacks_;
-  Duration leader_since_{0};  // both times are monotonic
+  Duration leader_since_ = clock_.monotonic();  // both times are monotonic
   std::optional<Duration> synced_;
   std::string release_;  // the target of the link at that time
   std::vector<std::string> problems_;

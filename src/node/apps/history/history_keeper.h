@@ -20,8 +20,6 @@ class HistoryKeeper {
   void note_move(std::string app, std::string detail);
   // The desired and the observed state must be loaded. `data` is null while it is unknown.
   Task<Status<>> reconcile(const DataBook* data, const DatabaseBook& databases);
-  // Discards the cache.
-  void reset() { stored_.reset(); }
   void add_to(AppsReport& report) const;
 
  private:

@@ -23,12 +23,6 @@ class VolumeKeeper {
   Task<Status<>> replace(VolumeLedger ledger);
   // Holds and releases services.
   Task<Status<>> reconcile();
-  // Discards the cache.
-  void reset() {
-    stored_.reset();
-    is_loaded_ = false;
-    gone_ = GoneInstances();
-  }
 
   // Nothing may be deployed until the ledger is loaded.
   bool is_loaded() const { return is_loaded_; }

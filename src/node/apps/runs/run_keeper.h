@@ -47,8 +47,6 @@ class RunKeeper {
   Task<Status<>> reconcile(DataRuns& data);
   // Makes the next deploy of the application run its migrations again.
   Task<Status<>> undo_migrations(std::string app);
-  // Discards the cache.
-  void reset() { book_.reset(); }
   // Makes the next pass look for requests.
   void expect_requests() { lists_requests_ = true; }
 

@@ -17,14 +17,6 @@ constexpr Duration kIdleSecretsInterval = std::chrono::minutes(3);  // for each 
 
 }  // namespace
 
-void DesiredState::reset() {
-  polled_.reset();
-  loaded_.reset();
-  apps_.clear();
-  unreadable_.clear();
-  secret_versions_.clear();
-}
-
 Task<Result<bool>> DesiredState::refresh(std::map<std::string, AppRecord> records) {
   const Duration now = clock_.monotonic();
   const Duration interval = activity_.may_sleep() && loaded_ ? kIdleNotificationInterval : kNotificationInterval;

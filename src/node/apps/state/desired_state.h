@@ -29,9 +29,7 @@ class DesiredState {
   // Polls the change notification, and reloads everything if it has changed. Also reloads now and then without one.
   // `records` name the secrets in use. Returns whether it reloaded the applications.
   Task<Result<bool>> refresh(std::map<std::string, AppRecord> records);
-  // Discards the cache.
-  void reset();
-  // Returns whether a reload has succeeded since the last reset. Until then, an application may be missing from apps().
+  // Returns whether a reload has succeeded. Until then, an application may be missing from apps().
   bool is_loaded() const { return loaded_.has_value(); }
 
   const std::map<std::string, DesiredApp>& apps() const { return apps_; }

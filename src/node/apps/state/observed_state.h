@@ -28,8 +28,6 @@ class ObservedState {
   Task<Status<>> refresh();
   // Reads the workers' reports for the next refresh, and deletes those of nodes that have left the swarm.
   Task<Status<>> read_reports(EtcdClient& etcd, std::string endpoint);
-  // Discards the cached records.
-  void reset() { records_.reset(); }
 
   const DockerView& docker() const { return docker_; }
   const WorkerReports& reports() const { return reports_; }

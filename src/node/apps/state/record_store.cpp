@@ -35,7 +35,7 @@ Task<Result<bool>> RecordStore::read_object() {
 Task<Status<>> RecordStore::refresh() {
   in_etcd_ = has_old_agents_ && has_old_agents_();
   if (in_etcd_) {
-    reset();
+    object_.reset();
     co_return co_await read_keys();
   }
   if (object_) co_return Status<>();
@@ -69,7 +69,7 @@ Task<Status<>> RecordStore::write_object(std::string app, std::optional<AppRecor
   next.erase(app);
   if (record) next.emplace(app, std::move(*record));
   const Status<> written = co_await kAppRecords.update(bucket_, *object_, std::move(next));
-  reset();  // a request that failed may have taken effect
+  object_.reset();  // a request that failed may have taken effect
   if (!written.ok()) co_return written;
   CO_TRY(co_await read_object());  // for the new ETag
   co_return Status<>();

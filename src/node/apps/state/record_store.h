@@ -29,8 +29,6 @@ class RecordStore {
 
   // Reads the records, unless they are cached. After an error the previous ones stay.
   Task<Status<>> refresh();
-  // Discards the cache.
-  void reset() { object_.reset(); }
   bool is_in_bucket() const { return !in_etcd_ && object_; }
   const AppRecords& records() const { return records_; }
 

@@ -36,7 +36,6 @@ class StackSettingsCache {
 
   // Reads the objects if a request has arrived, and otherwise once a minute. After an error the last settings stay.
   Task<Status<>> refresh(bool has_request);
-  void reset() { is_current_ = false; }
   // Returns whether the settings are newer than the last request.
   bool is_current() const { return is_current_; }
   // Returns whether they were ever read.
