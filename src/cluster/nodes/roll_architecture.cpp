@@ -12,15 +12,16 @@ namespace terrace::cluster {
 namespace {
 
 // Returns the nodes of another architecture than the group's, as Docker would list them.
-nlohmann::json changing_nodes(const Group& group) {
-  nlohmann::json nodes = nlohmann::json::array();
+std::vector<node::SwarmNode> changing_nodes(const Group& group) {
+  std::vector<node::SwarmNode> nodes;
   for (const Node& each : group.nodes) {
     if (each.architecture() == group.architecture()) continue;
-    nlohmann::json& node = nodes.emplace_back();
-    node["Spec"] = {{"Role", "worker"}, {"Labels", {{"role", each.role}, {"zone", each.zone}, {"instance", each.id}}}};
-    node["Status"]["Addr"] = each.private_address;
-    node["Description"]["Platform"] = {
-        {"OS", "linux"}, {"Architecture", each.architecture() == Architecture::kArm64 ? "aarch64" : "x86_64"}};
+    nodes.push_back({.instance = each.id,
+                     .role = each.role,
+                     .labels = {{"role", each.role}, {"zone", each.zone}, {"instance", each.id}},
+                     .address = each.private_address,
+                     .os = "linux",
+                     .architecture = each.architecture() == Architecture::kArm64 ? "aarch64" : "x86_64"});
   }
   return nodes;
 }
@@ -28,7 +29,7 @@ nlohmann::json changing_nodes(const Group& group) {
 }  // namespace
 
 Status<> check_architecture_change(const Cluster& cluster, Reporter& reporter, const Group& group) {
-  const nlohmann::json nodes = changing_nodes(group);
+  const std::vector<node::SwarmNode> nodes = changing_nodes(group);
   if (nodes.empty() || group.role == "etcd") return {};
   const std::optional<AppsReport> report = TRY(read_for_guard(cluster, kAppsReport, "which images the nodes run"));
   if (!report) return {};

@@ -3,15 +3,11 @@
 #include <fmt/format.h>
 
 #include "aws/timestamp.h"
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/swarm_logs.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 
 namespace terrace::node {
-
-using Json = nlohmann::json;
 
 namespace {
 
@@ -20,20 +16,21 @@ constexpr Duration kMaxFollowTime = std::chrono::seconds(10);  // for all servic
 constexpr Duration kResponseLifetime = std::chrono::hours(1);
 
 // Returns the names of a service's tasks by id, such as "web.1". Tasks of a global service have none.
-std::map<std::string, std::string> task_names(const Json& tasks, const std::string& service, const std::string& id) {
+std::map<std::string, std::string> task_names(const std::vector<SwarmTask>& tasks, const std::string& service,
+                                              const std::string& id) {
   std::map<std::string, std::string> names;
-  for (const Json& task : tasks) {
-    const uint64_t slot = number_at(task, "Slot");
-    if (text_at(task, "ServiceID") == id && slot != 0) names[text_at(task, "ID")] = fmt::format("{}.{}", service, slot);
+  for (const SwarmTask& task : tasks) {
+    const uint64_t slot = task.slot;
+    if (task.service_id == id && slot != 0) names[task.id] = fmt::format("{}.{}", service, slot);
   }
   return names;
 }
 
 // Returns the ID of a service's task, or an empty string if the service has no task of that name.
-std::string id_of_task(const Json& tasks, const std::string& service_id, const std::string& name) {
-  for (const Json& task : tasks) {
-    std::string id = text_at(task, "ID");
-    if (text_at(task, "ServiceID") == service_id && name.ends_with("." + id)) return id;
+std::string id_of_task(const std::vector<SwarmTask>& tasks, const std::string& service_id, const std::string& name) {
+  for (const SwarmTask& task : tasks) {
+    std::string id = task.id;
+    if (task.service_id == service_id && name.ends_with("." + id)) return id;
   }
   return {};
 }
@@ -94,17 +91,17 @@ Task<void> LogResponder::respond_to_all() {
 
 Task<LogResponse> LogResponder::logs_of(LogRequest request) {
   LogResponse response;
-  const Json services = observed_.docker().services;
-  const Json tasks = observed_.docker().tasks;
+  const std::vector<Service> services = observed_.docker().services;
+  const std::vector<SwarmTask> tasks = observed_.docker().tasks;
   const std::string selector = request.app + "_" + request.service;
   const Duration began = clock_.monotonic();
   std::set<std::string> ready_nodes = ready_node_ids(observed_.docker().nodes);
   bool is_found = false;
-  for (const Json& service : services) {
-    const std::string name = text_at(object_at(service, "Spec"), "Name");
+  for (const Service& service : services) {
+    const std::string& name = service.full_name;
     if (request.service.empty() ? !name.starts_with(selector) : name != selector) continue;
     is_found = true;
-    LogQuery query{.service = text_at(service, "ID"),
+    LogQuery query{.service = service.id,
                    .tail = is_search(request) ? kMaxLogLines : std::min(request.tail, kMaxLogLines),
                    .max_bytes = kMaxServiceBytes,
                    .short_name = name.substr(request.app.size() + 1)};

@@ -5,9 +5,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "records/catalog.h"
 
@@ -17,14 +14,11 @@ namespace {
 
 constexpr Duration kActiveUsageInterval = std::chrono::seconds(5);
 
-std::vector<std::string> unreachable_nodes(const nlohmann::json& nodes) {
+std::vector<std::string> unreachable_nodes(const std::vector<SwarmNode>& nodes) {
   std::vector<std::string> sentences;
-  for (const nlohmann::json& node : nodes) {
-    const nlohmann::json& manager = object_at(node, "ManagerStatus");
-    const std::string instance = instance_of_node(node);
-    const std::string name = instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
-    const bool is_unreachable = !manager.empty() && text_at(manager, "Reachability") != "reachable";
-    if (is_unreachable || !is_up(node)) sentences.push_back(node_down_text(name, !manager.empty()));
+  for (const SwarmNode& node : nodes) {
+    const bool is_unreachable = node.is_manager && !node.is_reachable;
+    if (is_unreachable || !node.is_up()) sentences.push_back(node_down_text(node.display_name(), node.is_manager));
   }
   return sentences;
 }
@@ -75,8 +69,8 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
   report.volumes = volumes_by_instance(ledger, observed.docker());
   report.problems = unreachable_nodes(observed.docker().nodes);
   std::set<std::string> schedulable;
-  for (const nlohmann::json& node : observed.docker().nodes) {
-    if (is_schedulable(node)) schedulable.insert(instance_of_node(node));
+  for (const SwarmNode& node : observed.docker().nodes) {
+    if (node.is_schedulable()) schedulable.insert(node.instance);
   }
   std::set<std::string> names;
   for (const auto& [name, record] : observed.records()) names.insert(name);
@@ -96,12 +90,12 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
       if (!service.volume_loss.empty()) report.problems.push_back(service.volume_loss);
     }
   }
-  for (const nlohmann::json& service : observed.docker().services) {
+  for (const Service& service : observed.docker().services) {
     if (!lacks_lock(service)) continue;
     report.problems.push_back(fmt::format(
         "An older agent has deployed {0} of {1}, so two tasks can have its volume after a network failure. Deploy {1} "
         "again, which restarts {0}.",
-        name_in_stack(service), text_at(spec_labels(service), kStackLabel)));
+        service.name, service.app));
   }
   return report;
 }

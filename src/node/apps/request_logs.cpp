@@ -8,10 +8,7 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "base/json_fields.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/proxy/proxy.h"
 #include "node/proxy/request_log.h"
 #include "node/swarm/swarm_documents.h"
@@ -97,12 +94,12 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
   const std::string text = to_text(collection.request);
   const Status<> stored = co_await etcd_.put(endpoint_, key, text, *lease);
   if (!stored.ok()) co_return LogResponse{{}, stored.error().message};
-  for (const nlohmann::json& node : docker.nodes) {
-    if (text_at(spec_labels(node), "role") != "worker") continue;
-    if (is_up(node)) {
-      collection.workers.emplace_back(instance_of_node(node), text_at(object_at(node, "Status"), "Addr"));
+  for (const SwarmNode& node : docker.nodes) {
+    if (node.role != "worker") continue;
+    if (node.is_up()) {
+      collection.workers.emplace_back(node.instance, node.address);
     } else {
-      collection.failures.push_back(instance_of_node(node) + " is down");
+      collection.failures.push_back(node.instance + " is down");
     }
   }
   TaskGroup group(loop_);
@@ -121,20 +118,16 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
 
 void name_tasks(const DockerView& docker, const std::string& app, std::vector<LogLine>* lines) {
   std::map<std::string, std::string> services;  // names by id
-  for (const nlohmann::json& service : docker.services) {
-    if (text_at(spec_labels(service), kStackLabel) == app) services[text_at(service, "ID")] = name_in_stack(service);
+  for (const Service& service : docker.services) {
+    if (service.app == app) services[service.id] = service.name;
   }
   std::map<std::string, std::map<Duration, std::string>> holders;  // by "SERVICE@ADDRESS", then by their creation
-  for (const nlohmann::json& task : docker.tasks) {
-    const auto service = services.find(text_at(task, "ServiceID"));
-    if (service == services.end() || number_at(task, "Slot") == 0) continue;
-    for (const nlohmann::json& attachment : list_at(task, "NetworksAttachments")) {
-      if (text_at(object_at(object_at(attachment, "Network"), "Spec"), "Name") != proxy_network(app)) continue;
-      for (const nlohmann::json& each : list_at(attachment, "Addresses")) {
-        const std::string address = each.is_string() ? each.get<std::string>() : "";
-        holders[service->second + "@" + address.substr(0, address.find('/'))][aws::timestamp_at(task, "CreatedAt")] =
-            fmt::format("{}.{}", service->second, number_at(task, "Slot"));
-      }
+  for (const SwarmTask& task : docker.tasks) {
+    const auto service = services.find(task.service_id);
+    if (service == services.end() || task.slot == 0) continue;
+    for (const TaskAddress& each : task.addresses) {
+      if (each.network != proxy_network(app)) continue;
+      holders[service->second + "@" + each.address][task.created] = fmt::format("{}.{}", service->second, task.slot);
     }
   }
   for (LogLine& line : *lines) {

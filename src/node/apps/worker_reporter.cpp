@@ -4,8 +4,8 @@
 
 #include "base/json_fields.h"
 #include "node/apps/announcement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/machines.h"
 
@@ -34,7 +34,7 @@ Task<void> WorkerReporter::watch_volumes() {
 Task<Status<>> WorkerReporter::measure_volumes() {
   const DockerEngine::Response usage = co_await parts_.docker.get("/system/df?type=volume&verbose=1");
   if (!usage.ok()) co_return Failure{usage.error().message};
-  report_.volumes = volume_sizes(*usage);
+  report_.volumes = volume_sizes(parse_volumes(*usage));
   co_return Status<>();
 }
 

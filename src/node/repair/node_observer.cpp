@@ -57,17 +57,15 @@ Task<std::optional<SwarmSurvey>> NodeObserver::survey(std::shared_ptr<const Grou
   if (!services.ok()) co_return std::nullopt;
   // Most tasks have no volumes, and the list of all of them is large.
   std::map<std::string, std::vector<std::string>> filters;
-  for (const Json& service : *services) {
-    const auto has_data = [&](const char* spec) {
-      return !data_mounts(object_at(object_at(service, spec), "TaskTemplate")).empty();
-    };
-    if (has_data("Spec") || has_data("PreviousSpec")) filters["service"].push_back(text_at(service, "ID"));
+  for (const Service& service : parse_services(*services)) {
+    if (!service.task.volumes.empty() || !service.previous_task.volumes.empty())
+      filters["service"].push_back(service.id);
   }
-  if (filters.empty()) co_return survey_of(*nodes, Json::array(), *listing);
+  if (filters.empty()) co_return survey_of(parse_nodes(*nodes), {}, *listing);
   path = docker_path("/tasks", filters);
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return std::nullopt;
-  co_return survey_of(*nodes, *tasks, *listing);
+  co_return survey_of(parse_nodes(*nodes), parse_tasks(*tasks), *listing);
 }
 
 Task<Status<>> NodeObserver::observe(RepairView* view) {

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "node/docker/docker_view.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/repair/repair.h"
 
@@ -24,15 +25,8 @@ struct SwarmSurvey {
   NodeVolumes volumes;
 };
 
-// The label of a container that copies or deletes the volumes of an application. It leaves no data of its own.
-inline constexpr const char* kDataRunLabel = "terrace.data-run";
-inline constexpr size_t kMaxVolumeNameBytes = 100;  // longer names are cut
-
-// Returns the local volumes and the writable bind mounts in a task's spec, or in a service's TaskTemplate.
-std::set<std::string> data_mounts(const nlohmann::json& spec);
-
-// Reads Docker's responses to GET /nodes and GET /tasks.
-SwarmSurvey survey_of(const nlohmann::json& nodes, const nlohmann::json& tasks, const GroupListing& listing);
+SwarmSurvey survey_of(const std::vector<SwarmNode>& nodes, const std::vector<SwarmTask>& tasks,
+                      const GroupListing& listing);
 
 class VolumeWatch {
  public:

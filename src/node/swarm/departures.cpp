@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
+#include "node/docker/labels.h"
+#include "node/docker/swarm_task.h"
 #include "node/etcd/lifecycle_hook.h"
 
 namespace terrace::node {
-
-using Json = nlohmann::json;
 
 namespace {
 
@@ -28,7 +27,7 @@ Task<Leaving> termination_notice(InstanceMetadata& metadata) {
 }
 
 Task<bool> is_empty(DockerEngine& docker) {
-  const std::string path = docker_path("/containers/json", {{"label", {"com.docker.swarm.service.id"}}});
+  const std::string path = docker_path("/containers/json", {{"label", {kServiceIdLabel}}});
   const DockerEngine::Response running = co_await docker.get(path);
   co_return running.ok() && running->empty();
 }
@@ -43,9 +42,8 @@ Task<Result<bool>> Departures::has_tasks(std::vector<std::string> entries) {
   const std::string path = docker_path("/tasks", {{"node", entries}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
-  co_return std::any_of(tasks->begin(), tasks->end(), [](const Json& task) {
-    const std::string state = text_at(object_at(task, "Status"), "State");
-    return state == "running" || state == "starting";
+  co_return std::ranges::any_of(parse_tasks(*tasks), [](const SwarmTask& task) {
+    return task.state == TaskState::kRunning || task.state == TaskState::kStarting;
   });
 }
 

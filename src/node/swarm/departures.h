@@ -16,9 +16,6 @@ namespace terrace::node {
 // Returns the termination that instance metadata announces, or kNo.
 Task<Leaving> termination_notice(InstanceMetadata& metadata);
 
-// The label of a run's service and container (node/apps/runs/runs.h).
-inline constexpr const char* kRunLabel = "terrace.run";
-
 // Returns whether no service task runs on this node.
 Task<bool> is_empty(DockerEngine& docker);
 // Returns whether the task of a run is running on this node.

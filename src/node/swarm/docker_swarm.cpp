@@ -6,6 +6,8 @@
 
 #include "base/json_fields.h"
 #include "base/stream.h"
+#include "node/docker/labels.h"
+#include "node/docker/swarm_node.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {
@@ -60,21 +62,17 @@ Engine engine_of(const Json& info) {
 
 std::vector<SwarmEntry> entries_of(const Json& nodes) {
   std::vector<SwarmEntry> entries;
-  for (const Json& node : nodes) {
-    const Json& spec = object_at(node, "Spec");
-    const Json& status = object_at(node, "Status");
-    const Json& manager = object_at(node, "ManagerStatus");
+  for (const SwarmNode& node : parse_nodes(nodes)) {
     SwarmEntry entry;
-    entry.id = text_at(node, "ID");
-    for (const auto& [key, value] : object_at(spec, "Labels").items())
-      if (value.is_string()) entry.labels[key] = value;
-    entry.drained = text_at(spec, "Availability") == "drain";
-    entry.promoted = text_at(spec, "Role") == "manager";
-    entry.ready = text_at(status, "State") == "ready";
-    entry.manager = !manager.empty();
-    entry.reachable = text_at(manager, "Reachability") == "reachable";
-    entry.leader = flag_at(manager, "Leader");
-    entry.address = entry.manager ? host_of(text_at(manager, "Addr")) : text_at(status, "Addr");
+    entry.id = node.id;
+    entry.labels = node.labels;
+    entry.drained = node.is_drained();
+    entry.promoted = node.is_promoted;
+    entry.ready = node.is_up();
+    entry.manager = node.is_manager;
+    entry.reachable = node.is_reachable;
+    entry.leader = node.is_leader;
+    entry.address = node.advertised_address();
     entries.push_back(std::move(entry));
   }
   return entries;
@@ -173,17 +171,17 @@ Task<Status<>> DockerSwarm::leave() {
 
 Task<Status<>> DockerSwarm::change(SwarmEntry entry) {
   const std::string path = "/nodes/" + entry.id;
-  const DockerEngine::Response node = co_await docker_.get(path);
-  if (!node.ok()) co_return Failure{node.error().message};
+  const DockerEngine::Response response = co_await docker_.get(path);
+  if (!response.ok()) co_return Failure{response.error().message};
+  const SwarmNode node = parse_node(*response);
   // Preserves the fields and labels that others have set.
-  Json spec = object_at(*node, "Spec");
-  const bool was_handing_over = text_at(object_at(spec, "Labels"), kHandoverLabel) == "true";
+  Json spec = node.spec;
+  const bool was_handing_over = label_text(node.labels, kHandoverLabel) == "true";
   for (const auto& [key, value] : entry.labels) spec["Labels"][key] = value;
   spec["Role"] = entry.promoted ? "manager" : "worker";
-  const bool is_drained = text_at(spec, "Availability") == "drain";
-  if (entry.drained != is_drained || entry.is_handing_over() != was_handing_over)
+  if (entry.drained != node.is_drained() || entry.is_handing_over() != was_handing_over)
     spec["Availability"] = entry.drained ? "drain" : entry.is_handing_over() ? "pause" : "active";
-  const std::string version = std::to_string(number_at(object_at(*node, "Version"), "Index"));
+  const std::string version = std::to_string(node.version);
   co_return co_await post(path + "/update?version=" + version, std::move(spec));
 }
 

@@ -7,6 +7,7 @@
 #include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -80,7 +81,7 @@ Task<Result<std::set<std::string>>> RoleEndpoint::applications_with(std::string 
   if (!found.ok()) co_return Failure{found.error().message};
   std::set<std::string> apps;
   for (const nlohmann::json& container : *found) {
-    const std::string service = text_at(object_at(container, "Labels"), "com.docker.swarm.service.name");
+    const std::string service = text_at(object_at(container, "Labels"), kServiceNameLabel);
     if (const size_t end = service.find('_'); end != std::string::npos) apps.insert(service.substr(0, end));
   }
   co_return apps;

@@ -15,8 +15,6 @@
 
 namespace terrace::node {
 
-inline constexpr const char* kCredentialsLabel = "terrace.credentials";
-
 std::string credentials_url(const std::string& address, const std::string& id);
 
 class RoleEndpoint {

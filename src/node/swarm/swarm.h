@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "node/docker/labels.h"
 #include "node/runtime/reason.h"
 #include "records/swarm.h"
 
@@ -35,9 +36,6 @@ struct SwarmPeer : SwarmStatus {
   bool may_be_leaving = false;  // the registry says so, and the node did not respond
   bool is_etcd() const { return role == "etcd"; }
 };
-
-// The label of an entry that is paused, with the value "true", while its public services move to other nodes.
-inline constexpr const char* kHandoverLabel = "handover";
 
 // An entry in Docker's list of swarm nodes.
 struct SwarmEntry {

@@ -11,6 +11,7 @@
 #include "base/try.h"
 #include "compose/https_label.h"
 #include "node/apps/tasks/worker_report.h"
+#include "node/docker/labels.h"
 #include "node/proxy/haproxy_config.h"
 #include "node/runtime/agent_command.h"
 #include "node/swarm/swarm_documents.h"
@@ -23,7 +24,6 @@ using Json = nlohmann::json;
 
 constexpr const char* kDockerNamespaces = "/run/docker/netns/";  // mounts, which only Docker's own path shows
 constexpr const char* kProbeImage = "terrace-probe";
-constexpr const char* kServiceNameLabel = "com.docker.swarm.service.name";
 constexpr int kDiscardPort = 9;
 constexpr size_t kPeersTried = 3;
 constexpr Duration kProbeTimeout = std::chrono::seconds(3);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/capacity.h"
@@ -51,7 +50,7 @@ std::vector<std::string> VolumeWorld::run() {
 
 // ---- Docker ---------------------------------------------------------------------------------------------------------
 
-Json VolumeWorld::nodes_of(Raft& raft) {
+std::vector<node::SwarmNode> VolumeWorld::nodes_of(Raft& raft) {
   const SwarmMachine* current_leader = leader(raft);
   Json nodes = Json::array();
   for (const auto& [id, entry] : raft.entries) {
@@ -63,32 +62,34 @@ Json VolumeWorld::nodes_of(Raft& raft) {
                      {"Description", {{"Resources", {{"MemoryBytes", 100}}}}},
                      {"Status", {{"State", is_ready ? "ready" : "down"}}}});
   }
-  return nodes;
+  return node::parse_nodes(nodes);
 }
 
 node::DockerView VolumeWorld::docker_view(Raft& raft) {
   node::DockerView docker;
   docker.nodes = nodes_of(raft);
   for (const auto& [name, service] : raft.services) {
-    docker.services.push_back(service.object);
+    docker.services.push_back(node::parse_service(service.object));
     for (size_t slot = 0; slot < service.entries.size(); ++slot) {
       const std::string& entry = service.entries[slot];
-      docker.tasks.push_back({{"ServiceID", name},
-                              {"Slot", slot + 1},
-                              {"NodeID", entry},
-                              {"Spec", service.object["Spec"]["TaskTemplate"]},
-                              {"DesiredState", "running"},
-                              {"Status", {{"State", entry.empty() ? "pending" : "running"}}}});
+      docker.tasks.push_back({.service_id = name,
+                              .node_id = entry,
+                              .slot = slot + 1,
+                              .state = entry.empty() ? node::TaskState::kPending : node::TaskState::kRunning,
+                              .desired = node::TaskState::kRunning,
+                              .spec = docker.services.back().task});
     }
   }
   return docker;
 }
 
 // Leaves a task where it is, or else starts it on any node that its constraints allow.
-void VolumeWorld::place(const Raft& raft, const Json& nodes, SimulatedService& service, std::string& entry) {
+void VolumeWorld::place(const Raft& raft, const std::vector<node::SwarmNode>& nodes, SimulatedService& service,
+                        std::string& entry) {
   std::vector<std::string> allowed;
-  for (const Json& each : nodes) {
-    if (node::is_schedulable(each) && node::allows(service.object, each)) allowed.push_back(text_at(each, "ID"));
+  const node::TaskSpec task = node::parse_task_spec(service.object["Spec"]["TaskTemplate"]);
+  for (const node::SwarmNode& each : nodes) {
+    if (each.is_schedulable() && node::satisfies(each, task.constraints)) allowed.push_back(each.id);
   }
   if (std::ranges::count(allowed, entry) > 0) return;
   entry = allowed.empty() ? "" : allowed[static_cast<size_t>(draw_below(static_cast<int>(allowed.size())))];
@@ -107,7 +108,7 @@ Task<void> VolumeWorld::schedule() {
     co_await loop_.sleep(std::chrono::seconds(5));
     for (const std::shared_ptr<Raft>& raft : rafts()) {
       if (leader(*raft) == nullptr) continue;
-      const Json nodes = nodes_of(*raft);
+      const std::vector<node::SwarmNode> nodes = nodes_of(*raft);
       for (auto& [name, service] : raft->services) {
         // A deploy replaces the tasks.
         if (draw() < 0.02) std::ranges::fill(service.entries, "");
@@ -128,7 +129,8 @@ void VolumeWorld::deploy(Raft& raft, const node::DockerView& docker) {
   for (const Definition& each : kDefinitions) {
     if (const auto known = raft.services.find(each.name); known != raft.services.end()) {
       Json& service = known->second.object;
-      if (std::optional<Json> spec = node::held_spec(volume_policy_, service, ledger_, docker.nodes))
+      if (std::optional<Json> spec =
+              node::held_spec(volume_policy_, node::parse_service(service), ledger_, docker.nodes))
         service["Spec"] = std::move(*spec);
       continue;
     }
@@ -145,8 +147,8 @@ void VolumeWorld::record(const node::DockerView& docker) {
   const std::set<std::string> gone = gone_.observe(volume_policy_, ledger_, groups, std::move(terminated));
   ledger_ = node::next_ledger(ledger_, docker, gone, {{"shop", "request"}});
   const auto home = std::ranges::find(ledger_, "db", &VolumeHome::service);
-  const bool runs = std::ranges::any_of(docker.tasks, [&](const Json& task) {
-    return text_at(task, "ServiceID") == "db" && data_ != nullptr && machine_with(text_at(task, "NodeID")) == data_;
+  const bool runs = std::ranges::any_of(docker.tasks, [&](const node::SwarmTask& task) {
+    return task.service_id == "db" && data_ != nullptr && machine_with(task.node_id) == data_;
   });
   if (!runs || is_recorded_) return;
   if (home == ledger_.end() || (!home->instances.contains(data_->id) && !home->gone.contains(data_->id)))
@@ -162,8 +164,8 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
   if (spare.empty() || calm_ || now() - spare_since_ < kSpareTime) return;
   SwarmMachine& machine = *by_id_.at(spare);
   if (!machine.alive || machine.is_departing) return;
-  const bool has_volume = std::ranges::any_of(docker.tasks, [&](const Json& task) {
-    return text_at(task, "ServiceID") != "web" && machine_with(text_at(task, "NodeID")) == &machine;
+  const bool has_volume = std::ranges::any_of(docker.tasks, [&](const node::SwarmTask& task) {
+    return task.service_id != "web" && machine_with(task.node_id) == &machine;
   });
   if (has_volume || &machine == data_) violated(spare + " is terminated as spare, and has a volume");
   ++scale_ins_;
@@ -173,7 +175,7 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
 
 void VolumeWorld::rebalance(Raft& raft, const node::DockerView& docker) {
   for (const node::Imbalance& imbalance : node::imbalances(docker, volume_policy_)) {
-    const std::string service = text_at(*imbalance.service, "ID");
+    const std::string service = imbalance.service->id;
     if (!rebalanced_.emplace(service, imbalance.node).second) continue;
     if (service != "web") violated(service + " has a volume, and is rebalanced");
     std::ranges::fill(raft.services.at(service).entries, "");

@@ -29,8 +29,9 @@ class VolumeWorld final : public SwarmWorld {
   void rebalance(Raft& raft, const node::DockerView& docker);
 
   Task<void> schedule();
-  void place(const Raft& raft, const nlohmann::json& nodes, SimulatedService& service, std::string& entry);
-  nlohmann::json nodes_of(Raft& raft);
+  void place(const Raft& raft, const std::vector<node::SwarmNode>& nodes, SimulatedService& service,
+             std::string& entry);
+  std::vector<node::SwarmNode> nodes_of(Raft& raft);
   node::DockerView docker_view(Raft& raft);
 
   node::VolumePolicy volume_policy_;

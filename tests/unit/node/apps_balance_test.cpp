@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace {
@@ -12,8 +13,8 @@ namespace {
 using Json = nlohmann::json;
 
 // Returns workers that run the given numbers of tasks of one service.
-DockerView docker_with(const std::vector<int>& tasks) {
-  DockerView docker;
+DockerLists docker_with(const std::vector<int>& tasks) {
+  DockerLists docker;
   docker.services.push_back({{"ID", "s"},
                              {"Version", {{"Index", 7}}},
                              {"Spec",
@@ -33,16 +34,16 @@ DockerView docker_with(const std::vector<int>& tasks) {
   return docker;
 }
 
-bool is_unbalanced(const DockerView& docker) {
-  return !imbalances(docker).empty();
+bool is_unbalanced(const DockerLists& docker) {
+  return !imbalances(docker.view()).empty();
 }
 
 TEST(AppsBalance, FindsAnEmptyNodeIfOthersAreCrowded) {
-  const DockerView docker = docker_with({2, 0});
-  const std::vector<Imbalance> found = imbalances(docker);
+  const DockerLists docker = docker_with({2, 0});
+  const std::vector<Imbalance> found = imbalances(docker.view());
   ASSERT_EQ(found.size(), 1U);
   EXPECT_EQ(std::pair(found[0].node, found[0].is_on_one_node), std::pair(std::string("n1"), true));
-  EXPECT_FALSE(imbalances(docker_with({6, 6, 0})).at(0).is_on_one_node);
+  EXPECT_FALSE(imbalances(docker_with({6, 6, 0}).view()).at(0).is_on_one_node);
 }
 
 TEST(AppsBalance, IgnoresASmallImbalance) {
@@ -51,7 +52,7 @@ TEST(AppsBalance, IgnoresASmallImbalance) {
 }
 
 TEST(AppsBalance, RespectsConstraintsVolumesAndUpdates) {
-  DockerView docker = docker_with({2, 0});
+  DockerLists docker = docker_with({2, 0});
   Json& spec = docker.services[0]["Spec"];
   spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.role == worker", "node.role!=manager"};
   EXPECT_TRUE(is_unbalanced(docker));
@@ -76,19 +77,19 @@ TEST(AppsBalance, RespectsConstraintsVolumesAndUpdates) {
 
 TEST(AppsBalance, AMoveAddsAReplicaAndRemovesOneOnceItRunsOrCannot) {
   constexpr Duration kBegin = std::chrono::seconds(1'700'000'000);
-  DockerView docker = docker_with({2, 1});
+  DockerLists docker = docker_with({2, 1});
   Json& service = docker.services[0];
   const Json before = service["Spec"];
-  EXPECT_FALSE(end_move(service, docker.tasks, kBegin));
-  service["Spec"] = begin_move(service);
+  EXPECT_FALSE(end_move(parse_service(service), parse_tasks(docker.tasks), kBegin));
+  service["Spec"] = begin_move(parse_service(service));
   service["UpdatedAt"] = rfc3339(kBegin);
   EXPECT_EQ(service["Spec"]["Mode"]["Replicated"]["Replicas"], 3);
   EXPECT_EQ(service["Spec"]["TaskTemplate"], before["TaskTemplate"]) << "no task restarts";
-  EXPECT_EQ(chosen_replicas(service), 2U);
+  EXPECT_EQ(chosen_replicas(parse_service(service)), 2U);
   const auto end = [&](const char* state, int seconds) {
     for (Json& task : docker.tasks) task["Status"] = {{"State", "running"}, {"Timestamp", rfc3339(kBegin)}};
     docker.tasks[2]["Status"]["State"] = state;
-    return end_move(service, docker.tasks, kBegin + std::chrono::seconds(seconds));
+    return end_move(parse_service(service), parse_tasks(docker.tasks), kBegin + std::chrono::seconds(seconds));
   };
   EXPECT_FALSE(end("running", 4));
   EXPECT_EQ(end("running", 5), before);
@@ -100,7 +101,7 @@ TEST(AppsBalance, AMoveAddsAReplicaAndRemovesOneOnceItRunsOrCannot) {
 TEST(AppsBalance, ATaskThatKnowsItsSlotStopsFirst) {
   Json service = docker_with({2, 0}).services[0];
   service["Spec"]["TaskTemplate"]["ContainerSpec"]["Env"] = {"ID={{.Task.Slot}}"};
-  EXPECT_EQ(begin_move(service)["Mode"]["Replicated"]["Replicas"], 1);
+  EXPECT_EQ(begin_move(parse_service(service))["Mode"]["Replicated"]["Replicas"], 1);
 }
 
 }  // namespace

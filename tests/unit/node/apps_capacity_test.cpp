@@ -9,6 +9,7 @@
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "support/scripted_network.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace {
@@ -21,7 +22,7 @@ constexpr int64_t kGiB = 1LL << 30;
 
 // A cluster of workers of 4 GiB.
 struct CapacityWorld {
-  DockerView docker;
+  DockerLists docker;
 
   void worker(const std::string& id, const std::string& role = "worker") {
     docker.nodes.push_back(
@@ -57,12 +58,12 @@ TEST(AppsCapacity, GrowsByTheReservationsOfPendingTasks) {
   world.worker("a");
   world.service("web", 2 * kGiB);
   for (int i = 0; i < 3; ++i) world.waits("web");
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 2U);
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).why, "shop_web cannot be scheduled: no suitable node");
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 2U);
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).why, "shop_web cannot be scheduled: no suitable node");
   world.docker.nodes = Json::array();
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U) << "nothing is known of their size";
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 1U) << "nothing is known of their size";
   world.docker.services[0]["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.platform.os == linux"};
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U);
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 1U);
 }
 
 TEST(AppsCapacity, GrowsFromNoWorkersForEitherArchitecture) {
@@ -71,7 +72,7 @@ TEST(AppsCapacity, GrowsFromNoWorkersForEitherArchitecture) {
     CapacityWorld world;
     world.service("web", kGiB)["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {constraint};
     world.waits("web");
-    EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 1U) << constraint;
+    EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 1U) << constraint;
   }
 }
 
@@ -80,13 +81,13 @@ TEST(AppsCapacity, DoesNotGrowWhereThatWouldNotHelp) {
   world.worker("a");
   world.service("web", kGiB);
   world.waits("web", 30);
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 0U) << "for a minute it may find one";
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 0U) << "for a minute it may find one";
   world.docker.tasks = Json::array();
   world.service("huge", 5 * kGiB);
   world.waits("huge");
   world.service("ci", kGiB)["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.role == admiral"};
   world.waits("ci");
-  EXPECT_EQ(missing_workers(world.docker, kCapacityNow).workers, 0U);
+  EXPECT_EQ(missing_workers(world.docker.view(), kCapacityNow).workers, 0U);
 }
 
 TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
@@ -99,27 +100,27 @@ TEST(AppsCapacity, AWorkerIsSpareIfTheOthersHaveCapacity) {
   world.runs("one", "a");
   world.runs("two", "b");
   world.runs("three", "c");
-  EXPECT_EQ(spare_worker(world.docker, {}), "i-a");
+  EXPECT_EQ(spare_worker(world.docker.view(), {}), "i-a");
   world.service("more", kGiB);
   world.runs("more", "c");
-  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt) << "2 GiB fit nowhere";
+  EXPECT_EQ(spare_worker(world.docker.view(), {}), std::nullopt) << "2 GiB fit nowhere";
 }
 
 TEST(AppsCapacity, KeepsAWorkerWhoseTasksCannotSafelyMove) {
   CapacityWorld world;
   world.worker("a");
   world.worker("b");
-  EXPECT_EQ(spare_worker(world.docker, {}), "i-a");
+  EXPECT_EQ(spare_worker(world.docker.view(), {}), "i-a");
   world.service("web", kGiB);
   world.runs("web", "a");
   world.runs("web", "b");
-  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt) << "both copies would be on one node";
+  EXPECT_EQ(spare_worker(world.docker.view(), {}), std::nullopt) << "both copies would be on one node";
   world.worker("c");
   world.service("free", 0);
   world.runs("free", "c");
   world.service("ports", kGiB)["Spec"]["EndpointSpec"]["Ports"] = {{{"PublishMode", "host"}, {"PublishedPort", 80}}};
   for (const char* id : {"a", "b", "c"}) world.runs("ports", id);
-  EXPECT_EQ(spare_worker(world.docker, {}), std::nullopt);
+  EXPECT_EQ(spare_worker(world.docker.view(), {}), std::nullopt);
 }
 
 aws::ClientConfig in_region(const char* region) {
@@ -142,7 +143,7 @@ class WorkerGroupTest : public testing::Test {
   }
   void reconcile_after(Duration later) {
     clock_.advance(later);
-    const Status<> done = loop_.run(workers_.reconcile(world_.docker, {}));
+    const Status<> done = loop_.run(workers_.reconcile(world_.docker.view(), {}));
     EXPECT_TRUE(done.ok()) << done.error().message;
   }
 

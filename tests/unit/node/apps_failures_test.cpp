@@ -11,6 +11,7 @@
 #include "node/apps/tasks/stalled_updates.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/proxy/haproxy_config.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node::failures_test {
 
@@ -50,7 +51,7 @@ struct Swarm {
          {"Status", {{"State", state}, {"Timestamp", at(time)}, {"Err", error}, {"ContainerStatus", container}}}});
   }
   DockerView explained(int64_t time) const {
-    DockerView copy = docker;
+    DockerView copy = docker.view();
     explain_tasks(copy, reports, seconds(kStart + time));
     return copy;
   }
@@ -68,7 +69,7 @@ struct Swarm {
     return next_step(view);
   }
 
-  DockerView docker;
+  DockerLists docker;
   WorkerReports reports;
   std::string request = "r";
   AppRecord record{"r", AppPhase::kDeploying, {"v2", {}}, "d", {}, {}, kStart, {}, "", ""};
@@ -148,7 +149,7 @@ TEST(AppsCauses, ARunThatDockerCouldNotStartHasNoExitCode) {
     swarm.add_service("run")["Spec"]["Labels"]["terrace.run"] = "1";
     swarm.add_task("run", "failed", 9, error);
     DockerView view = swarm.explained(60);
-    view.tasks.back()["Status"]["ContainerStatus"]["ExitCode"] = 128;
+    view.tasks.back().exit_code = 128;
     EXPECT_EQ(run_tasks(view).at("shop_run").exit_code, error.starts_with("task") ? std::optional(128) : std::nullopt);
   }
 }
@@ -341,11 +342,11 @@ TEST(AppsRollout, ASlotWithARunningAndAPendingTaskIsNudgedUnlessNewTasksStartFir
       service["Spec"]["UpdateConfig"]["Order"] = order;
       service["UpdateStatus"]["State"] = update;
       swarm.add_task("web", "pending", 11, "host-mode port already in use on 1 node");
-      EXPECT_FALSE(nudged_service(swarm.docker, seconds(kStart + 99)));
+      EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 99)));
       swarm.add_task("web", "running", 9);
-      EXPECT_FALSE(nudged_service(swarm.docker, seconds(kStart + 39)));
-      const Json nudged = nudged_service(swarm.docker, seconds(kStart + 40)).value_or(service);
-      EXPECT_EQ(nudged != service, order == "stop-first" && update != "paused") << order << " " << update;
+      EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 39)));
+      const Service nudged = nudged_service(swarm.docker.view(), seconds(kStart + 40)).value_or(parse_service(service));
+      EXPECT_EQ(nudged.spec != service["Spec"], order == "stop-first" && update != "paused") << order << " " << update;
     }
   }
 }
@@ -365,7 +366,7 @@ TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
         swarm.add_task("web", next, 4);
         const bool is_blameless = ended == "shutdown" && next != "failed";
         EXPECT_EQ(swarm.services(100).at(0).phase, is_blameless ? ServicePhase::kStarting : ServicePhase::kFailed);
-        EXPECT_EQ(nudged_service(swarm.docker, seconds(kStart + 5)).has_value(),
+        EXPECT_EQ(nudged_service(swarm.docker.view(), seconds(kStart + 5)).has_value(),
                   is_blameless && (order == "stop-first" || next == "running"));
       }
     }
@@ -379,16 +380,16 @@ TEST(AppsRollout, ANodeIsPreparedWhenTheGlobalServicesThatRunHaveStartedOnIt) {
     swarm.docker.nodes[0]["Status"]["State"] = "ready";
     Json& spec = swarm.add_service("agent")["Spec"];
     spec["Mode"] = {{"Global", Json::object()}};
-    EXPECT_EQ(prepared_instances(swarm.docker), std::nullopt);
+    EXPECT_EQ(prepared_instances(swarm.docker.view()), std::nullopt);
     swarm.add_task("agent", "running", 1);
     swarm.docker.tasks.back()["NodeID"] = "old";
     if (!state.empty()) swarm.add_task("agent", state, 2);
     AppsReport report;
-    report.prepared = prepared_instances(swarm.docker);
+    report.prepared = prepared_instances(swarm.docker.view());
     EXPECT_EQ(from_text<AppsReport>(to_text(report))->prepared.value().contains("i-1"),
               state == "running" || state == "failed");
     spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.instance == i-0"};
-    EXPECT_THAT(prepared_instances(swarm.docker).value(), ElementsAre("i-1"));
+    EXPECT_THAT(prepared_instances(swarm.docker.view()).value(), ElementsAre("i-1"));
   }
 }
 

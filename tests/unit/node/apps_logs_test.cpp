@@ -5,8 +5,8 @@
 
 #include "base/loop.h"
 #include "node/apps/data/run_result.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/swarm_logs.h"
+#include "node/docker/docker_view.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {
@@ -67,7 +67,7 @@ TEST_F(SwarmLogs, FollowsWithinTheQuerysLimits) {
 TEST_F(SwarmLogs, DoesNotWaitForANodeThatIsDown) {
   const auto nodes = nlohmann::json::parse(R"([{"ID": "n1", "Status": {"State": "down"}},
                                                {"ID": "n", "Status": {"State": "ready"}}])");
-  EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, ready_node_ids(nodes)), "2");
+  EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, ready_node_ids(parse_nodes(nodes))), "2");
   EXPECT_THAT(arguments_, testing::IsEmpty());
 }
 

@@ -21,8 +21,8 @@ std::string ago(int seconds) {
 }
 
 // A service with two slots, whose old tasks run.
-struct Service {
-  explicit Service(bool is_global) : is_global(is_global) {
+struct SlottedService {
+  explicit SlottedService(bool is_global) : is_global(is_global) {
     for (const int slot : {1, 2}) add(slot, "running", "running", 500);
   }
   void add(int slot, const std::string& state, const std::string& desired, int age) {
@@ -41,7 +41,7 @@ struct Service {
                        {"UpdatedAt", ago(60)},
                        {"UpdateStatus", update},
                        {"Spec", {{"Name", "shop_web"}, {"Labels", labels}, {"Mode", mode}}}};
-    return applications_in({Json::array({service}), tasks, Json::array()}, kSlotsNow).at("shop").at(0);
+    return applications_in({{parse_service(service)}, parse_tasks(tasks)}, kSlotsNow).at("shop").at(0);
   }
   bool is_global;
   std::vector<Json> tasks;
@@ -52,7 +52,7 @@ TEST(AppsSlots, ARunningTaskCountsWhateverHasEndedInItsSlot) {
   for (unsigned seed = 0; seed < 400; ++seed) {
     std::mt19937 random(seed);
     const auto below = [&](size_t limit) { return static_cast<int>(random() % limit); };
-    Service service(seed % 2 == 1);
+    SlottedService service(seed % 2 == 1);
     for (int count = below(6); count >= 0; --count)
       service.add(1 + below(2), ends.at(below(ends.size())), "shutdown", below(1000));
     std::ranges::shuffle(service.tasks, random);
@@ -66,7 +66,7 @@ TEST(AppsSlots, ARunningTaskCountsWhateverHasEndedInItsSlot) {
 TEST(AppsSlots, AnOldTaskDoesNotStandForASuccessorThatStarts) {
   for (const bool is_global : {false, true}) {
     for (const char* state : {"new", "pending", "preparing", "starting"}) {
-      Service service(is_global);
+      SlottedService service(is_global);
       service.add(1, state, "running", 50);
       EXPECT_EQ(std::pair(service.view().phase, service.view().running), std::pair(ServicePhase::kStarting, 2UL));
     }
@@ -76,7 +76,7 @@ TEST(AppsSlots, AnOldTaskDoesNotStandForASuccessorThatStarts) {
 TEST(AppsSlots, AnUpdateThatKeptAnOldTaskHasFailedEvenIfDockerCallsItCompleted) {
   for (const char* update : {"completed", "paused", "rollback_completed"}) {
     for (const std::string state : {"failed", "rejected", "complete"}) {
-      Service service(false);
+      SlottedService service(false);
       service.add(2, state, "shutdown", kUpdateAge - 1);
       const ServiceView view = service.view({{"State", update}, {"StartedAt", ago(kUpdateAge)}});
       EXPECT_EQ(view.phase, ServicePhase::kFailed) << update << " " << state;
@@ -88,7 +88,7 @@ TEST(AppsSlots, AnUpdateThatKeptAnOldTaskHasFailedEvenIfDockerCallsItCompleted) 
 TEST(AppsSlots, AnUpdateWhoseTasksKeepEndingHasFailed) {
   const Json completed{{"State", "completed"}, {"StartedAt", ago(kUpdateAge)}};
   for (const int ends : {1, 2, 3, 4}) {
-    Service service(false);
+    SlottedService service(false);
     service.tasks.pop_back();
     for (int number = 1; number <= ends; ++number) service.add(2, "failed", "shutdown", kUpdateAge - number);
     service.add(2, "ready", "ready", 50);
@@ -101,8 +101,8 @@ TEST(AppsSlots, AnUpdateWhoseTasksKeepEndingHasFailed) {
 }
 
 TEST(AppsSlots, SortsByTimeAndNotByItsText) {
-  const Json older{{"CreatedAt", "2026-01-01T00:00:00.5Z"}};
-  const Json newer{{"CreatedAt", "2026-01-01T00:00:00.55Z"}};
+  const SwarmTask older = parse_task({{"CreatedAt", "2026-01-01T00:00:00.5Z"}});
+  const SwarmTask newer = parse_task({{"CreatedAt", "2026-01-01T00:00:00.55Z"}});
   EXPECT_EQ(newest_first({&older, &newer}), (TaskList{&newer, &older}));
 }
 

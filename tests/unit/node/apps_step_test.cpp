@@ -9,6 +9,7 @@
 #include "node/apps/state/report.h"
 #include "node/apps/tasks/logs.h"
 #include "node/apps/versions/repository.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace {
@@ -130,9 +131,9 @@ Json task(int slot, const std::string& state, const std::string& desired = "runn
 }
 
 ServiceView seen(const Json& service, const std::vector<Json>& tasks) {
-  const DockerView docker{
+  const DockerLists docker{
       Json::array({service}), Json(tasks), {{{"ID", "n1"}, {"Description", {{"Hostname", "worker-1"}}}}}};
-  const auto applications = applications_in(docker, kStepTime);
+  const auto applications = applications_in(docker.view(), kStepTime);
   return applications.at("shop").at(0);
 }
 
@@ -210,18 +211,18 @@ TEST(AppsTasks, AServiceWithoutATaskDoesNotRun) {
 }
 
 TEST(AppsTasks, AnInstanceThatIsDrainedOrIdleHasNoTasks) {
-  DockerView docker;
+  DockerLists docker;
   for (const std::string name : {"busy", "drained", "idle"})
     docker.nodes.push_back({{"ID", name}, {"Spec", {{"Labels", {{"instance", "i-" + name}}}}}});
   for (const auto& [node, desired] : {std::pair{"busy", "running"}, {"busy", "running"}, {"drained", "shutdown"}})
     docker.tasks.push_back({{"NodeID", node}, {"DesiredState", desired}, {"Status", {{"State", "running"}}}});
-  EXPECT_EQ(instances_with_tasks(docker), std::vector<std::string>{"i-busy"});
+  EXPECT_EQ(instances_with_tasks(docker.view()), std::vector<std::string>{"i-busy"});
 }
 
 TEST(AppsTasks, IgnoresUnmanagedStacks) {
   Json theirs = service(1);
   theirs["Spec"]["Labels"].erase("terrace.deploy");
-  EXPECT_THAT(applications_in({Json::array({theirs}), Json::array(), Json::array()}, kStepTime), IsEmpty());
+  EXPECT_THAT(applications_in({.services = {parse_service(theirs)}}, kStepTime), IsEmpty());
 }
 
 // ---- Rollout steps ----

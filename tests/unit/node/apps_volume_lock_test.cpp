@@ -23,7 +23,7 @@ Json deployed(const std::string& app, const std::string& name, const std::string
 }
 
 int port_of(const std::string& name, const Json& services, const Json& own = Json::object()) {
-  return lock_ports("shop", {{"services", {{name, own}}}}, {{name, {"shop_data"}}}, services).at(name);
+  return lock_ports("shop", {{"services", {{name, own}}}}, {{name, {"shop_data"}}}, parse_services(services)).at(name);
 }
 
 TEST(AppsVolumeLock, IsLeftOutOnlyWhereTheFileAsksForTwoTasksOnANode) {
@@ -52,22 +52,23 @@ TEST(AppsVolumeLock, EachOfAThousandServicesGetsItsOwnPort) {
     locked[std::to_string(number)] = {fmt::format("shop_{}", number / 2)};
   }
   std::set<int> ports;
-  for (const auto& [name, port] : lock_ports("shop", document, locked, Json::array())) ports.insert(port);
+  for (const auto& [name, port] : lock_ports("shop", document, locked, {})) ports.insert(port);
   EXPECT_EQ(std::tuple(ports.size(), *ports.begin(), *ports.rbegin()), std::tuple(1000U, 61000, 61999));
 }
 
 TEST(AppsVolumeLock, OnlyAServiceOfAnOlderAgentLacksIt) {
   Json service = deployed("shop", "db", "shop_data", 0);
-  EXPECT_TRUE(lacks_lock(service));
+  EXPECT_TRUE(lacks_lock(parse_service(service)));
   service["Spec"]["Labels"][kLockLabel] = "0";
-  EXPECT_FALSE(lacks_lock(service));
-  EXPECT_FALSE(lacks_lock(deployed("shop", "db", "shop_data", 61000)));
+  EXPECT_FALSE(lacks_lock(parse_service(service)));
+  EXPECT_FALSE(lacks_lock(parse_service(deployed("shop", "db", "shop_data", 61000))));
 }
 
 TEST(AppsVolumeLock, TheSchedulersComplaintNamesTheVolume) {
   const std::string error = "no suitable node (host-mode port already in use on 1 node)";
-  EXPECT_THAT(explain_lock(deployed("shop", "db", "shop_data", 61000), error), testing::HasSubstr("volume"));
-  EXPECT_EQ(explain_lock(deployed("shop", "db", "shop_data", 0), error), error);
+  EXPECT_THAT(explain_lock(parse_service(deployed("shop", "db", "shop_data", 61000)), error),
+              testing::HasSubstr("volume"));
+  EXPECT_EQ(explain_lock(parse_service(deployed("shop", "db", "shop_data", 0)), error), error);
 }
 
 }  // namespace terrace::node::volume_lock_test

@@ -8,6 +8,7 @@
 #include "node/apps/tasks/placement.h"
 #include "node/apps/versions/changes.h"
 #include "node/apps/versions/package.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace volumes_test {
@@ -39,13 +40,14 @@ class AppsVolumes : public testing::Test {
                                {"Spec", task},
                                {"DesiredState", "running"},
                                {"Status", {{"State", node.empty() ? "pending" : "running"}}}});
-    ledger_ = *from_text<VolumeLedger>(to_text(next_ledger(ledger_, docker_, gone_, {{"shop", request_}})));
+    ledger_ = *from_text<VolumeLedger>(to_text(next_ledger(ledger_, docker_.view(), gone_, {{"shop", request_}})));
   }
-  std::vector<std::string> holds(uint64_t replicas = 1, const Json& own = Json::array(), const char* name = "db") {
-    return holds_for({"shop", name, {"shop_data"}, replicas, own}, ledger_, docker_.nodes);
+  std::vector<std::string> holds(uint64_t replicas = 1, const std::vector<std::string>& own = {},
+                                 const char* name = "db") {
+    return holds_for({"shop", name, {"shop_data"}, replicas, own}, ledger_, parse_nodes(docker_.nodes));
   }
 
-  DockerView docker_;
+  DockerLists docker_;
   VolumeLedger ledger_;
   std::set<std::string> gone_;
   std::string request_ = "r1";
@@ -92,7 +94,7 @@ TEST_F(AppsVolumes, TheFileMayMoveOrGrowAService) {
 
 TEST_F(AppsVolumes, ARenamedServiceFollowsItsVolume) {
   run({"a"});
-  EXPECT_THAT(holds(1, Json::array(), "postgres"), ElementsAre("node.labels.instance == i-a"));
+  EXPECT_THAT(holds(1, {}, "postgres"), ElementsAre("node.labels.instance == i-a"));
   run({"b"}, "postgres");
   EXPECT_THAT(ledger_.at(1).loss, HasSubstr("postgres of shop runs on i-b without"));
 }
@@ -102,13 +104,13 @@ TEST_F(AppsVolumes, HoldsAreAddedOnceAndRemovedWithoutTheOwnConstraints) {
   Json service = docker_.services[0];
   Json& spec = service["Spec"];
   spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.zone != c"};
-  spec = held_spec({}, service, ledger_, docker_.nodes).value();
+  spec = held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)).value();
   EXPECT_EQ(spec["TaskTemplate"]["Placement"]["Constraints"],
             Json::array({"node.labels.zone != c", "node.labels.instance == i-a"}));
-  EXPECT_FALSE(held_spec({}, service, ledger_, docker_.nodes));
+  EXPECT_FALSE(held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)));
   gone_ = {"i-a"};
   run({""});
-  spec = held_spec({}, service, ledger_, docker_.nodes).value();
+  spec = held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)).value();
   EXPECT_EQ(spec["TaskTemplate"]["Placement"]["Constraints"], Json::array({"node.labels.zone != c"}));
 }
 
@@ -117,10 +119,11 @@ TEST_F(AppsVolumes, AMissingLedgerIsRebuiltFromTheHolds) {
     ledger_.clear();
     run(nodes);
     const VolumeLedger before = ledger_;
-    EXPECT_THAT(ledger_from_holds(docker_), IsEmpty());
-    docker_.services[0]["Spec"] = held_spec({}, docker_.services[0], ledger_, docker_.nodes).value();
+    EXPECT_THAT(ledger_from_holds(docker_.view()), IsEmpty());
+    docker_.services[0]["Spec"] =
+        held_spec({}, parse_service(docker_.services[0]), ledger_, parse_nodes(docker_.nodes)).value();
     docker_.tasks = Json::array();
-    EXPECT_EQ(ledger_from_holds(docker_), before);
+    EXPECT_EQ(ledger_from_holds(docker_.view()), before);
   }
 }
 
@@ -181,9 +184,9 @@ TEST(AppsPlacement, KnowsEveryAttributeOfDockersScheduler) {
        {{"Platform", {{"OS", "linux"}, {"Architecture", "x86_64"}}}, {"Engine", {{"Labels", {{"A", "b"}}}}}}}};
   for (const char* each : {"node.platform.os == linux", "Node.Platform.Arch==x86_64", "engine.labels.A == B",
                            "engine.labels.a != b", "node.ip == 10.10.5.9", "node.ip == 10.10.0.0/16"})
-    EXPECT_TRUE(satisfies(node, {each})) << each;
+    EXPECT_TRUE(satisfies(parse_node(node), {each})) << each;
   for (const char* each : {"node.platform.os != linux", "node.ip == 10.11.0.0/16", "node.ip == x/99", "node.a != b"})
-    EXPECT_FALSE(satisfies(node, {each})) << each;
+    EXPECT_FALSE(satisfies(parse_node(node), {each})) << each;
 }
 
 }  // namespace volumes_test

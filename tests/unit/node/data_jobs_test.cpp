@@ -26,14 +26,13 @@ constexpr int64_t kDay = 24 * kHour;
 struct DataWorld {
   explicit DataWorld(unsigned seed) : dice(seed) {
     for (const std::string id : {"a", "b", "c"})
-      docker.nodes.push_back({{"ID", id},
-                              {"Spec", {{"Availability", "active"}, {"Labels", {{"instance", "i-" + id}}}}},
-                              {"Status", {{"State", "ready"}}}});
+      docker.nodes.push_back(
+          {.id = id, .instance = "i-" + id, .labels = {{"instance", "i-" + id}}, .state = SwarmNode::State::kReady});
     const Json task{{"ContainerSpec", {{"Mounts", {{{"Type", "volume"}, {"Source", "shop_data"}}}}}}};
     const Json labels{{"com.docker.stack.namespace", "shop"}};
     const Json mode{{"Replicated", {{"Replicas", 1}}}};
-    docker.services = {
-        {{"ID", "db"}, {"Spec", {{"Name", "shop_db"}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}}};
+    docker.services = {parse_service(
+        {{"ID", "db"}, {"Spec", {{"Name", "shop_db"}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}})};
     ledger = {{"shop", "db", {"shop_data"}, 1, {"i-a"}, {}, "", ""}};
     records["shop"].phase = AppPhase::kRunning;
     stacks.backups = {"bucket", "us-west-2", "@daily", 3, 60, ""};
@@ -202,7 +201,7 @@ TEST(DataJobs, AMissedBackupIsOverdueUnlessTheLabelTurnsItOff) {
   for (const auto& [label, expected] : std::map<std::string, std::vector<std::string>>{
            {"@hourly", {data_code::kOverdue}}, {"@weekly", {}}, {"off", {}}, {"daily", {data_code::kFailed}}}) {
     DataWorld world(1);
-    world.docker.services[0]["Spec"]["Labels"]["terrace.backup"] = label;
+    world.docker.services[0].labels["terrace.backup"] = label;
     world.pass(1);
     world.now += 5 * kHour;
     EXPECT_EQ(world.problems(), expected) << label;
@@ -212,7 +211,7 @@ TEST(DataJobs, AMissedBackupIsOverdueUnlessTheLabelTurnsItOff) {
 TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
   DataWorld world(1);
   const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
-  world.docker.nodes.erase(0);
+  world.docker.nodes.erase(world.docker.nodes.begin());
   VolumeHome& home = world.ledger.at(0);
   std::swap(home.instances, home.gone);
   home.awaits_restore = true;
@@ -228,8 +227,8 @@ TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
 
 // Returns the job after no node has accepted tasks for `outage` seconds.
 DataJob run_without_nodes(DataWorld& world, DataRequest request, int64_t outage) {
-  const Json nodes = world.docker.nodes;
-  for (Json& node : world.docker.nodes) node["Spec"]["Availability"] = "drain";
+  const std::vector<SwarmNode> nodes = world.docker.nodes;
+  for (SwarmNode& node : world.docker.nodes) node.availability = SwarmNode::Availability::kDrain;
   request.time = world.now;
   begin_jobs(world.view(), {{"late", request}}, world.book);
   for (const int64_t end = world.now + outage; world.now < end && world.book.jobs.back().is_active(); ++world.now) {
@@ -259,7 +258,7 @@ TEST(DataJobs, TheRestoreOfALostVolumeWaitsForTheNewNode) {
   DataWorld world(1);
   world.stacks.applications.clear();
   const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
-  world.docker.nodes.erase(0);
+  world.docker.nodes.erase(world.docker.nodes.begin());
   VolumeHome& home = world.ledger.at(0);
   std::swap(home.instances, home.gone);
   home.awaits_restore = true;

@@ -182,7 +182,7 @@ Json old_task(const char* state, const char* desired, const char* node = "n") {
 }
 
 bool has_old(const Json& service, const std::vector<Json>& tasks = {}) {
-  return has_secret_version({Json::array({service}), Json(tasks)}, "shop", "old");
+  return has_secret_version({{parse_service(service)}, parse_tasks(tasks)}, "shop", "old");
 }
 
 TEST(SecretUsers, ATaskCountsUntilItHasEnded) {

@@ -10,6 +10,7 @@
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/proxy/proxy_step.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace https_simulation {
@@ -82,13 +83,13 @@ class World {
                     {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
                     {"UpdateConfig", {{"Order", "start-first"}}}};
     services_.push_back({{"ID", app}, {"Spec", spec}});
-    routes_ = routes_of(services_);
+    routes_ = routes_of(parse_services(services_));
   }
 
   void toggle_blog() {
     if (services_.size() == 2) return add_service("blog");
     services_.erase(2);
-    routes_ = routes_of(services_);
+    routes_ = routes_of(parse_services(services_));
   }
 
   void reboot_in_turn() {
@@ -125,7 +126,7 @@ class World {
   }
 
   DockerView docker() const {
-    DockerView docker;
+    DockerLists docker;
     docker.services = services_;
     for (size_t i = 0; i < workers_.size(); ++i)
       docker.nodes.push_back({{"ID", std::to_string(i)},
@@ -136,7 +137,7 @@ class World {
                               {"NodeID", std::to_string(each.worker)},
                               {"DesiredState", "running"},
                               {"Status", {{"State", each.runs_from <= now_ ? "running" : "starting"}}}});
-    return docker;
+    return docker.view();
   }
 
   void perform(Worker& worker, const ProxyStep& step) const {

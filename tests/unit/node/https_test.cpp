@@ -99,9 +99,9 @@ TEST(Https, AHostIsInTheCertificateAndBelongsToOneApplication) {
 TEST(Https, APathOrARedirectBelongsToTheApplicationOfItsHost) {
   Json web = docker_service("shop", "web", "example.com:1", 1);
   web["Spec"]["Labels"].update({{"terrace.https.redirect", "www.example.com"}, {"terrace.https.timeout", "5m"}});
-  const Routes routes =
-      routes_of(Json::array({web, docker_service("shop", "api", "example.com/Api/v1:2", 2),
-                             docker_service("blog", "web", "example.com/login:3,www.example.com/a:3", 3)}));
+  const Routes routes = routes_of(
+      parse_services(Json::array({web, docker_service("shop", "api", "example.com/Api/v1:2", 2),
+                                  docker_service("blog", "web", "example.com/login:3,www.example.com/a:3", 3)})));
   EXPECT_EQ(routes, (Routes{{"example.com", {"shop", {{"web", 1}}, "", 300}},
                             {"example.com/Api/v1", {"shop", {{"api", 2}}}},
                             {"www.example.com", {"shop", {}, "example.com"}}}));
@@ -127,9 +127,9 @@ TEST(Https, APathHasOnlyCharactersThatAreTextInTheProxy) {
 }
 
 TEST(Https, TheOlderApplicationKeepsAHostAndARenamedServiceSharesIt) {
-  const Routes routes = routes_of(
+  const Routes routes = routes_of(parse_services(
       Json::array({docker_service("blog", "web", "example.com:1", 2), docker_service("shop", "web", "example.com:2", 1),
-                   docker_service("shop", "app", "example.com:3", 3)}));
+                   docker_service("shop", "app", "example.com:3", 3)})));
   EXPECT_EQ(routes, (Routes{{"example.com", {"shop", {{"app", 3}, {"web", 2}}}}}));
   EXPECT_EQ(*parse_routes(routes_text(routes)), routes);
 }

@@ -6,25 +6,24 @@
 namespace terrace::node {
 namespace image_fit_test {
 
-using Json = nlohmann::json;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-Json node_of(const std::string& role, const std::string& architecture) {
-  return {{"Spec", {{"Role", role == "etcd" ? "manager" : "worker"}, {"Labels", {{"role", role}}}}},
-          {"Description", {{"Platform", {{"Architecture", architecture}}}}}};
+SwarmNode node_of(const std::string& role, const std::string& architecture) {
+  return {.labels = {{"role", role}}, .architecture = architecture, .is_promoted = role == "etcd"};
 }
 
 Composition web_with(const std::vector<std::string>& constraints) {
   Composition composition;
-  Json& web = composition.document["services"]["web"];
+  nlohmann::json& web = composition.document["services"]["web"];
   web["image"] = "shop:1";
   if (!constraints.empty()) web["deploy"]["placement"]["constraints"] = constraints;
   return composition;
 }
 
 TEST(ImageFit, ADeployFailsOnlyIfAllAllowedNodesAreUnfit) {
-  const Json nodes = {node_of("etcd", "x86_64"), node_of("worker", "aarch64"), node_of("admiral", "x86_64")};
+  const std::vector<SwarmNode> nodes = {node_of("etcd", "x86_64"), node_of("worker", "aarch64"),
+                                        node_of("admiral", "x86_64")};
   const auto fits = [&](const std::set<std::string>& image, const std::string& role) {
     return check_images_fit(web_with({"node.labels.role " + role}), {{"web", image}}, nodes).ok();
   };
@@ -36,13 +35,15 @@ TEST(ImageFit, ADeployFailsOnlyIfAllAllowedNodesAreUnfit) {
   EXPECT_FALSE(fits({"arm64"}, "== admiral"));
   EXPECT_FALSE(fits({"s390x"}, "!= none"));
   EXPECT_TRUE(check_images_fit(web_with({}), {}, nodes).ok());
-  EXPECT_EQ(check_images_fit(web_with({}), {{"web", {"amd64"}}}, Json::array({nodes[1]})).error().detail,
+  EXPECT_EQ(check_images_fit(web_with({}), {{"web", {"amd64"}}}, {nodes[1]}).error().detail,
             "shop:1 is built for amd64, and the service's nodes are arm64. Build it with --platform linux/arm64.");
 }
 
 TEST(ImageFit, AServiceGetsAConstraintOnlyWhereItCouldMeetAnUnfitNode) {
-  const Json mixed = {node_of("worker", "aarch64"), node_of("worker", "aarch64"), node_of("admiral", "x86_64")};
-  const auto result = [](Composition composition, const ImageArchitectures& images, const Json& nodes) {
+  const std::vector<SwarmNode> mixed = {node_of("worker", "aarch64"), node_of("worker", "aarch64"),
+                                        node_of("admiral", "x86_64")};
+  const auto result = [](Composition composition, const ImageArchitectures& images,
+                         const std::vector<SwarmNode>& nodes) {
     avoid_unfit_nodes(composition, images, nodes);
     return composition.document;
   };
@@ -57,7 +58,7 @@ TEST(ImageFit, AServiceGetsAConstraintOnlyWhereItCouldMeetAnUnfitNode) {
 }
 
 TEST(ImageFit, ARollConcernsTheServicesThatMayRunOnItsNodes) {
-  const Json workers = Json::array({node_of("worker", "x86_64")});
+  const std::vector<SwarmNode> workers = {node_of("worker", "x86_64")};
   const auto found = [&](const Composition& composition, const ImageArchitectures& images) {
     return services_unfit_for(Architecture::kArm64, composition, images, workers);
   };

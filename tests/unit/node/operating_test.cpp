@@ -9,6 +9,7 @@
 #include "node/apps/tasks/proxies.h"
 #include "node/proxy/haproxy_config.h"
 #include "node/proxy/request_log.h"
+#include "unit/node/docker_lists.h"
 
 namespace terrace::node::operating_test {
 
@@ -31,7 +32,7 @@ TEST(Proxies, OnlyThoseThatTakeRequestsCanLag) {
   reports["released"];
   const Json nodes = {worker("current"), worker("lagging"), worker("down", "down"), worker("starting"),
                       worker("released")};
-  const ProxyStates states = proxy_states(nodes, reports, "new");
+  const ProxyStates states = proxy_states(parse_nodes(nodes), reports, "new");
   EXPECT_THAT(states.lagging, ElementsAre("lagging"));
   EXPECT_THAT(states.old, ElementsAre("released"));
 }
@@ -118,7 +119,7 @@ TEST(Load, OfANodeThatIsDownIsNotShown) {
   report.tasks["t"] = {5, 7};
   report.node = NodeLoad{{1, 2}, {{"system", {3, 4}}}};
   ASSERT_TRUE(parse_worker_report(to_text(report)) == report);
-  DockerView docker;
+  DockerLists docker;
   docker.services.push_back({{"ID", "s"}, {"Spec", {{"Name", "shop_web"}}}});
   for (const char* state : {"failed", "running"})
     docker.tasks.push_back({{"ID", state == std::string("failed") ? "f" : "t"},
@@ -129,7 +130,7 @@ TEST(Load, OfANodeThatIsDownIsNotShown) {
                             {"Status", {{"State", state}}}});
   for (const bool is_up : {true, false}) {
     docker.nodes = Json::array({worker("i-1", is_up ? "ready" : "down")});
-    const Usage usage = usage_of(docker, {{"i-1", report}});
+    const Usage usage = usage_of(docker.view(), {{"i-1", report}});
     ASSERT_EQ(usage.tasks.size(), 1U);
     EXPECT_EQ(usage.tasks[0].task, "web.1");
     EXPECT_EQ(usage.tasks[0].restarts, 1U);

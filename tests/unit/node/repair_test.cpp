@@ -110,7 +110,7 @@ TEST(VolumeWatch, FindsTheMountsThatKeepDataOnTheNode) {
       {"Type": "bind", "Source": "/opt/data"},
       {"Type": "bind", "Source": "/", "ReadOnly": true},
       {"Type": "tmpfs", "Target": "/tmp"}]}})");
-  EXPECT_THAT(data_mounts(spec), ElementsAre("/anonymous", "/opt/data", "db", "plugin"));
+  EXPECT_THAT(parse_task_spec(spec).volumes, ElementsAre("/anonymous", "/opt/data", "db", "plugin"));
 }
 
 TEST(VolumeWatch, AWrongLabelHidesNoVolume) {
@@ -120,7 +120,7 @@ TEST(VolumeWatch, AWrongLabelHidesNoVolume) {
       R"([{"ID": "a", "Spec": {"Labels": {"instance": "i-2"}}, "Status": {"Addr": "10.0.0.1", "State": "down"}}])");
   const nlohmann::json tasks = nlohmann::json::parse(
       R"([{"NodeID": "a", "Spec": {"ContainerSpec": {"Mounts": [{"Type": "volume", "Source": "db"}]}}}])");
-  const SwarmSurvey survey = survey_of(nodes, tasks, listing);
+  const SwarmSurvey survey = survey_of(parse_nodes(nodes), parse_tasks(tasks), listing);
   EXPECT_TRUE(survey.volumes.contains("i-1"));
   EXPECT_THAT(survey.joined, ElementsAre());
 }

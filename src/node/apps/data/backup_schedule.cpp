@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "base/json_fields.h"
 #include "compose/cron.h"
 #include "compose/labels.h"
 
@@ -38,8 +37,9 @@ void follow_schedules(const DataView& view, DataBook& book) {
   for (const auto& [app, record] : view.records) {
     if (!view.is_deployed(app) || (!view.is_settled(app) && book.apps.contains(app))) continue;
     std::string schedule = view.stacks.backups->schedule;
-    for (const nlohmann::json* service : view.services_of(app))
-      schedule = spec_labels(*service).value(compose::kBackupLabel, schedule);
+    for (const Service* service : view.services_of(app)) {
+      if (service->labels.contains(compose::kBackupLabel)) schedule = service->labels.at(compose::kBackupLabel);
+    }
     BackupState& state = book.apps[app];
     if (std::exchange(state.schedule, schedule) != schedule) state.covered = view.now;
   }

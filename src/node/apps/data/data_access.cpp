@@ -9,7 +9,7 @@
 #include "node/apps/data/backup_keys.h"
 #include "node/apps/state/parameters.h"
 #include "node/database/postgres.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 

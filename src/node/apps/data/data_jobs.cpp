@@ -8,14 +8,11 @@
 #include <fmt/ranges.h>
 
 #include "base/age.h"
-#include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/files.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
-#include "node/repair/volume_watch.h"
 
 namespace terrace::node {
 
@@ -84,15 +81,13 @@ void go_on(const DataView& view, DataBook& book, DataJob& job) {
   if (step.kind == Kind::kLoad || step.kind == Kind::kSwap) job.has_replaced = true;
   if (step.kind != Kind::kStop) return;
   const std::string& app = job.request.app;
-  for (const nlohmann::json* service :
-       step.volumes.empty() ? view.services_of(app) : view.users_of(app, step.volumes)) {
-    if (!object_at(object_at(*service, "Spec"), "Mode").contains("Replicated")) continue;
-    job.stopped.insert(name_in_stack(*service));
-    const auto runs = [&](const nlohmann::json& task) {
-      return text_at(task, "ServiceID") == text_at(*service, "ID") && task_state(task) == "running";
+  for (const Service* service : step.volumes.empty() ? view.services_of(app) : view.users_of(app, step.volumes)) {
+    if (!service->is_replicated()) continue;
+    job.stopped.insert(service->name);
+    const auto runs = [&](const SwarmTask& task) {
+      return task.service_id == service->id && task.state == TaskState::kRunning;
     };
-    if (std::any_of(view.docker.tasks.begin(), view.docker.tasks.end(), runs))
-      job.awaited.insert(name_in_stack(*service));
+    if (std::ranges::any_of(view.docker.tasks, runs)) job.awaited.insert(service->name);
   }
 }
 
@@ -151,8 +146,8 @@ Result<DataSteps> steps_after_holding(const DataView& view, const DataJob& job) 
   if (job.request.kind == DataJobKind::kDelete) return plan_deletion(view, job.request);
   const std::set<std::string>& volumes = job.step().volumes;
   const std::string& to = job.steps.back().instance;
-  const auto may_run_there = [&](const nlohmann::json* service) {
-    return view.is_ready(to) && satisfies(*view.node_of(to), own_constraints(*service));
+  const auto may_run_there = [&](const Service* service) {
+    return view.is_ready(to) && satisfies(*view.node_of(to), service->own_constraints());
   };
   if (view.movable_volumes(job.request.app, job.from) != volumes ||
       overlap(view.volumes_of(job.request.app)[to], volumes) ||
@@ -219,8 +214,8 @@ void forget_obsolete_copies(const DataView& view, DataBook& book) {
   if (book.obsolete.empty()) return;
   std::map<std::string, std::string> instances = instances_by_node(view.docker.nodes);
   NodeVolumes used = volumes_by_instance(view.ledger, DockerView());
-  for (const nlohmann::json& task : view.docker.tasks) {
-    if (should_run(task)) used[instances[text_at(task, "NodeID")]].merge(data_mounts(object_at(task, "Spec")));
+  for (const SwarmTask& task : view.docker.tasks) {
+    if (task.should_run()) used[instances[task.node_id]].insert(task.spec.volumes.begin(), task.spec.volumes.end());
   }
   const auto erases = [](const DataJob& job) { return job.is_active() && job.request.kind == DataJobKind::kDelete; };
   if (std::ranges::any_of(book.jobs, erases)) return;  // the ledger has its volume until its last step
@@ -299,22 +294,20 @@ Run run_of(const DataJob& job) {
 bool are_tasks_stopped(const DataView& view, const DataJob& job) {
   if (job.stopped.empty()) return true;
   std::set<std::string> ids;
-  for (const nlohmann::json* service : view.services_of(job.request.app)) {
-    if (!job.stopped.contains(name_in_stack(*service))) continue;
-    if (number_at(object_at(object_at(object_at(*service, "Spec"), "Mode"), "Replicated"), "Replicas") > 0)
-      return false;
-    ids.insert(text_at(*service, "ID"));
+  for (const Service* service : view.services_of(job.request.app)) {
+    if (!job.stopped.contains(service->name)) continue;
+    if (service->replicas > 0) return false;
+    ids.insert(service->id);
   }
   // A node that is down reports no end. No run begins there until it is back, and has reported.
   std::set<std::string> silent;
-  for (const nlohmann::json& node : view.docker.nodes) {
-    if (text_at(object_at(node, "Status"), "State") == "down") silent.insert(text_at(node, "ID"));
+  for (const SwarmNode& node : view.docker.nodes) {
+    if (node.is_down()) silent.insert(node.id);
   }
   const std::map<std::string, std::string> known = instances_by_node(view.docker.nodes);
-  return std::none_of(view.docker.tasks.begin(), view.docker.tasks.end(), [&](const nlohmann::json& task) {
-    const std::string node = text_at(task, "NodeID");
-    return ids.contains(text_at(task, "ServiceID")) && may_still_run(task) && known.contains(node) &&
-           !silent.contains(node);
+  return std::ranges::none_of(view.docker.tasks, [&](const SwarmTask& task) {
+    const std::string& node = task.node_id;
+    return ids.contains(task.service_id) && task.may_still_run() && known.contains(node) && !silent.contains(node);
   });
 }
 

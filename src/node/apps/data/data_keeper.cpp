@@ -7,14 +7,12 @@
 #include <re2/re2.h>
 
 #include "base/age.h"
-#include "base/json_fields.h"
 #include "base/try.h"
 #include "node/apps/compat/compose.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/tasks/balance.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -27,13 +25,13 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
 }
 
 // Returns the spec that stops a service for its application's job, or starts it again, if either is due.
-std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, nlohmann::json service) {
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service) {
   const uint64_t replicas = wanted_replicas(service);
-  const bool is_stopped = spec_labels(service).contains(kStoppedLabel);
-  const bool must_stop = job != nullptr && job->stopped.contains(name_in_stack(service));
-  nlohmann::json& spec = service["Spec"];
+  const bool is_stopped = service.labels.contains(kStoppedLabel);
+  const bool must_stop = job != nullptr && job->stopped.contains(service.name);
+  nlohmann::json spec = service.spec;
   if (must_stop) {
-    if (number_at(object_at(spec["Mode"], "Replicated"), "Replicas") == 0) return std::nullopt;
+    if (service.replicas == 0) return std::nullopt;
     spec["Labels"][kStoppedLabel] = std::to_string(replicas);
     spec["Labels"].erase(kMovingLabel);
     spec["Mode"]["Replicated"]["Replicas"] = 0;
@@ -43,7 +41,7 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* 
   if (!is_stopped || (job != nullptr && job->step().kind == DataStep::kRedeploy)) return std::nullopt;
   spec["Labels"].erase(kStoppedLabel);
   spec["Mode"]["Replicated"]["Replicas"] = replicas;
-  return held_spec({}, service, view.ledger, view.docker.nodes).value_or(spec);
+  return held_spec({}, parse_service_spec(spec), view.ledger, view.docker.nodes).value_or(spec);
 }
 
 }  // namespace
@@ -80,8 +78,8 @@ std::set<std::string> DataKeeper::held_apps() const {
     if (job.holds) held.insert(job.request.app);
   }
   if (is_loaded()) return held;
-  for (const nlohmann::json& service : parts_.observed.docker().services) {
-    if (spec_labels(service).contains(kStoppedLabel)) held.insert(text_at(spec_labels(service), kStackLabel));
+  for (const Service& service : parts_.observed.docker().services) {
+    if (service.labels.contains(kStoppedLabel)) held.insert(service.app);
   }
   return held;
 }
@@ -159,9 +157,9 @@ Task<Status<>> DataKeeper::write(DataBook next) {
 }
 
 Task<Status<>> DataKeeper::stop_and_start_services() {
-  for (const nlohmann::json& service : parts_.observed.docker().services) {
-    const DataJob* job = active_job(book_.value(), text_at(spec_labels(service), kStackLabel));
-    if (job == nullptr && !spec_labels(service).contains(kStoppedLabel)) continue;
+  for (const Service& service : parts_.observed.docker().services) {
+    const DataJob* job = active_job(book_.value(), service.app);
+    if (job == nullptr && !service.labels.contains(kStoppedLabel)) continue;
     std::optional<nlohmann::json> spec = spec_for_job(view(), job, service);
     if (!spec) continue;
     CO_TRY(co_await update_service(parts_.docker, service, std::move(*spec)));
@@ -171,10 +169,9 @@ Task<Status<>> DataKeeper::stop_and_start_services() {
 }
 
 Task<Status<>> DataKeeper::remove_secrets() {
-  const nlohmann::json& services = parts_.observed.docker().services;
-  const bool has_runs = std::any_of(services.begin(), services.end(), [](const nlohmann::json& each) {
-    return spec_labels(each).contains(kDataRunLabel);
-  });
+  const std::vector<Service>& services = parts_.observed.docker().services;
+  const bool has_runs =
+      std::ranges::any_of(services, [](const Service& each) { return each.labels.contains(kDataRunLabel); });
   may_have_secrets_ = may_have_secrets_ || has_runs;
   if (!may_have_secrets_ || has_runs || std::ranges::any_of(book_.value().jobs, &DataJob::is_active))
     co_return Status<>();

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
 #include "base/try.h"
 #include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/volume_lock.h"
@@ -17,7 +16,7 @@ namespace terrace::node {
 namespace {
 
 using Names = std::set<std::string>;
-using Services = std::vector<const nlohmann::json*>;
+using Services = std::vector<const Service*>;
 
 Status<> require_ready(const DataView& view, const std::string& instance, const Names& volumes) {
   if (view.is_ready(instance)) return {};
@@ -30,14 +29,13 @@ std::optional<std::string> choose_node(const DataView& view, const Services& ser
                                        const Names& avoided) {
   NodeVolumes used = volumes_by_instance(view.ledger, view.docker);
   std::set<std::tuple<bool, bool, size_t, std::string>> choices;
-  for (const nlohmann::json& node : view.docker.nodes) {
-    const std::string instance = instance_of_node(node);
-    const auto is_allowed = [&](const nlohmann::json* each) { return satisfies(node, own_constraints(*each)); };
-    if (instance.empty() || !is_schedulable(node) || forbidden.contains(instance) ||
+  for (const SwarmNode& node : view.docker.nodes) {
+    const std::string& instance = node.instance;
+    const auto is_allowed = [&](const Service* each) { return satisfies(node, each->own_constraints()); };
+    if (instance.empty() || !node.is_schedulable() || forbidden.contains(instance) ||
         !std::ranges::all_of(services, is_allowed))
       continue;
-    choices.emplace(avoided.contains(instance), text_at(spec_labels(node), "role") != "worker", used[instance].size(),
-                    instance);
+    choices.emplace(avoided.contains(instance), node.role != "worker", used[instance].size(), instance);
   }
   return choices.empty() ? std::nullopt : std::optional(std::get<std::string>(*choices.begin()));
 }
@@ -53,8 +51,8 @@ Names instances_with(const NodeVolumes& copies, const Names& volumes) {
 // Splits volumes into groups that must be on one node, because a service mounts several of them.
 std::vector<Names> groups_of(const Names& volumes, const Services& services) {
   std::vector<Names> groups;
-  for (const nlohmann::json* service : services) {
-    Names group = data_volumes_of(*service);
+  for (const Service* service : services) {
+    Names group = service->task.volumes;
     for (Names& other : groups) {
       if (!overlap(other, group)) continue;
       group.merge(other);
@@ -180,9 +178,9 @@ Result<DataSteps> plan_move(const DataView& view, const DataRequest& request) {
                                fmt::join(volumes, ", "))};
   DataSteps steps = {{DataStep::kClaim, *to, volumes}};
   Names images;
-  for (const nlohmann::json* service : users) {
-    if (wanted_replicas(*service) > 0 && images.insert(image_of(*service)).second)
-      steps.push_back({DataStep::kPull, *to, {}, "", name_in_stack(*service)});
+  for (const Service* service : users) {
+    if (wanted_replicas(*service) > 0 && images.insert(service->task.image).second)
+      steps.push_back({DataStep::kPull, *to, {}, "", service->name});
   }
   steps.insert(
       steps.end(),
@@ -199,7 +197,7 @@ Result<DataSteps> plan_deletion(const DataView& view, const DataRequest& request
   if (std::ranges::any_of(view.ledger, is_lost)) return DataSteps{{DataStep::kRelease}};
   const Services users = view.users_of(request.app, volume);
   if (view.has_other_users(request.app, request.volume) ||
-      std::ranges::any_of(users, [](const nlohmann::json* each) { return wanted_replicas(*each) > 0; }))
+      std::ranges::any_of(users, [](const Service* each) { return wanted_replicas(*each) > 0; }))
     return Failure{"a service uses " + request.volume};
   DataSteps steps = {{DataStep::kStop, "", volume}};
   for (const std::string& instance : instances_with(view.volumes_of(request.app), volume))
@@ -212,12 +210,12 @@ Result<DataSteps> plan_deletion(const DataView& view, const DataRequest& request
 VolumeLedger ledger_after_switch(const DataView& view, const std::string& app, const DataStep& step,
                                  const std::string& from) {
   VolumeLedger ledger = view.ledger;
-  for (const nlohmann::json* service : view.users_of(app, step.volumes)) {
+  for (const Service* service : view.users_of(app, step.volumes)) {
     const auto is_own = [&](const VolumeHome& home) {
-      return home.app == app && home.service == name_in_stack(*service) && overlap(home.volumes, step.volumes);
+      return home.app == app && home.service == service->name && overlap(home.volumes, step.volumes);
     };
     if (from.empty() && std::ranges::none_of(ledger, is_own))
-      ledger.push_back({app, name_in_stack(*service), data_volumes_of(*service), 0, {}, {}, {}, {}});
+      ledger.push_back({app, service->name, service->task.volumes, 0, {}, {}, {}, {}});
   }
   for (VolumeHome& home : ledger) {
     if (home.app != app || !overlap(home.volumes, step.volumes)) continue;

@@ -22,7 +22,7 @@ std::vector<VolumeReport> volume_reports(const DataView& view, const WorkerRepor
     copy.is_movable =
         view.stacks.backups && view.is_ready(instance) && view.movable_volumes(home.app, instance).contains(name);
     copy.is_used = std::ranges::any_of(view.users_of(home.app, {name}),
-                                       [](const nlohmann::json* each) { return wanted_replicas(*each) > 0; });
+                                       [](const Service* each) { return wanted_replicas(*each) > 0; });
     copy.backed_up = view.backed_up(home.app, name);
     if (const auto worker = workers.find(instance); worker != workers.end() && worker->second.volumes.contains(name))
       copy.bytes = worker->second.volumes.at(name);

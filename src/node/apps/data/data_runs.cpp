@@ -8,15 +8,12 @@
 
 #include "base/embedded.h"
 #include "base/encoding.h"
-#include "base/json_fields.h"
 #include "base/text.h"
 #include "base/try.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/writer_pause.h"
-#include "node/apps/tasks/service_labels.h"
-#include "node/repair/volume_watch.h"
-#include "node/swarm/departures.h"
+#include "node/docker/labels.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -37,10 +34,9 @@ std::string data_script(std::string_view name) {
 // A volume that a run creates gets the driver and the labels that its services would give it.
 Json volume_mount(const DataView& view, const std::string& app, const std::string& volume) {
   Json options{{"Labels", {{kStackLabel, app}}}};
-  for (const Json* service : view.users_of(app, {volume})) {
-    const Json& container = object_at(object_at(object_at(*service, "Spec"), "TaskTemplate"), "ContainerSpec");
-    for (const Json& mount : list_at(container, "Mounts")) {
-      if (text_at(mount, "Source") == volume) options.update(object_at(mount, "VolumeOptions"));
+  for (const Service* service : view.users_of(app, {volume})) {
+    for (const Mount& mount : service->task.mounts) {
+      if (mount.source == volume) options.update(mount.volume_options);
     }
   }
   options.erase("Subpath");
@@ -170,11 +166,12 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
             {"Placement", {{"Constraints", Json::array({"node.labels.instance == " + step.instance})}}}};
   Json& container = task["ContainerSpec"];
   if (step.kind == DataStep::kPull) {
-    const std::vector<const Json*> services = view.services_of(run.app);
-    const auto found = std::ranges::find(services, step.service, [](const Json* each) { return name_in_stack(*each); });
+    const std::vector<const Service*> services = view.services_of(run.app);
+    const auto found = std::ranges::find(services, step.service, &Service::name);
     if (found == services.end()) return fail_with(Error::kRefused, step.service + " no longer exists");
-    container = {
-        {"Image", image_of(**found)}, {"Command", Json::array({kNoProgram})}, {"CapabilityDrop", Json::array({"ALL"})}};
+    container = {{"Image", (*found)->task.image},
+                 {"Command", Json::array({kNoProgram})},
+                 {"CapabilityDrop", Json::array({"ALL"})}};
   } else {
     container = script_container(view, book, job, std::move(access));
   }

@@ -4,13 +4,9 @@
 
 #include <re2/re2.h>
 
-#include "base/json_fields.h"
 #include "node/apps/tasks/balance.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volume_lock.h"
-#include "node/repair/volume_watch.h"
-#include "node/swarm/departures.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -19,17 +15,9 @@ bool is_named_volume(const std::string& name) {
   return name.size() < kMaxVolumeNameBytes && RE2::FullMatch(name, kName);
 }
 
-nlohmann::json own_constraints(const nlohmann::json& service) {
-  nlohmann::json all =
-      list_at(object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "Placement"), "Constraints");
-  for (uint64_t held = number_at(spec_labels(service), kHeldLabel); held > 0 && !all.empty(); --held)
-    all.erase(all.size() - 1);
-  return all;
-}
-
-uint64_t wanted_replicas(const nlohmann::json& service) {
-  return spec_labels(service).contains(kStoppedLabel) ? number_at(spec_labels(service), kStoppedLabel)
-                                                      : chosen_replicas(service);
+uint64_t wanted_replicas(const Service& service) {
+  return service.labels.contains(kStoppedLabel) ? label_number(service.labels, kStoppedLabel)
+                                                : chosen_replicas(service);
 }
 
 bool DataView::is_deployed(const std::string& app) const {
@@ -45,32 +33,31 @@ bool DataView::has_database(const std::string& app) const {
   return listed != nullptr && listed->database;
 }
 
-const nlohmann::json* DataView::node_of(const std::string& instance) const {
-  const nlohmann::json* found = nullptr;
+const SwarmNode* DataView::node_of(const std::string& instance) const {
+  const SwarmNode* found = nullptr;
   // A node that has joined again is listed twice for a while.
-  for (const nlohmann::json& node : docker.nodes) {
-    if (instance_of_node(node) == instance && (found == nullptr || is_schedulable(node))) found = &node;
+  for (const SwarmNode& node : docker.nodes) {
+    if (node.instance == instance && (found == nullptr || node.is_schedulable())) found = &node;
   }
   return found;
 }
 
 bool DataView::is_ready(const std::string& instance) const {
-  const nlohmann::json* node = node_of(instance);
-  return node != nullptr && is_schedulable(*node);
+  const SwarmNode* node = node_of(instance);
+  return node != nullptr && node->is_schedulable();
 }
 
-std::vector<const nlohmann::json*> DataView::services_of(const std::string& app) const {
-  std::vector<const nlohmann::json*> found;
-  for (const nlohmann::json& service : docker.services) {
-    if (text_at(spec_labels(service), kStackLabel) == app) found.push_back(&service);
+std::vector<const Service*> DataView::services_of(const std::string& app) const {
+  std::vector<const Service*> found;
+  for (const Service& service : docker.services) {
+    if (service.app == app) found.push_back(&service);
   }
   return found;
 }
 
-std::vector<const nlohmann::json*> DataView::users_of(const std::string& app,
-                                                      const std::set<std::string>& volumes) const {
-  std::vector<const nlohmann::json*> found = services_of(app);
-  std::erase_if(found, [&](const nlohmann::json* service) { return !overlap(data_volumes_of(*service), volumes); });
+std::vector<const Service*> DataView::users_of(const std::string& app, const std::set<std::string>& volumes) const {
+  std::vector<const Service*> found = services_of(app);
+  std::erase_if(found, [&](const Service* service) { return !overlap(service->task.volumes, volumes); });
   return found;
 }
 
@@ -96,14 +83,13 @@ std::set<std::string> DataView::lost_volumes(const std::string& app) const {
 }
 
 bool DataView::has_other_users(const std::string& app, const std::string& volume) const {
-  const auto is_other = [&](const nlohmann::json& service) {
-    const bool can_stop = text_at(spec_labels(service), kStackLabel) == app &&
-                          object_at(object_at(service, "Spec"), "Mode").contains("Replicated");
-    return !can_stop && !spec_labels(service).contains(kRunLabel) && data_volumes_of(service).contains(volume);
+  const auto is_other = [&](const Service& service) {
+    const bool can_stop = service.app == app && service.is_replicated();
+    return !can_stop && !service.labels.contains(kRunLabel) && service.task.volumes.contains(volume);
   };
-  return std::any_of(docker.services.begin(), docker.services.end(), is_other) ||
-         std::ranges::any_of(ledger,
-                             [&](const VolumeHome& home) { return home.app != app && home.volumes.contains(volume); });
+  return std::ranges::any_of(docker.services, is_other) || std::ranges::any_of(ledger, [&](const VolumeHome& home) {
+           return home.app != app && home.volumes.contains(volume);
+         });
 }
 
 std::set<std::string> DataView::movable_volumes(const std::string& app, const std::string& instance) const {

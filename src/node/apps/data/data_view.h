@@ -26,12 +26,12 @@ struct DataView {
   bool is_settled(const std::string& app) const;  // no deploy or removal is going on
   bool has_database(const std::string& app) const;
   // Returns null if the swarm has no such node.
-  const nlohmann::json* node_of(const std::string& instance) const;
+  const SwarmNode* node_of(const std::string& instance) const;
   bool is_ready(const std::string& instance) const;
 
   // Returns the services of an application in Docker. With `volumes`, only those that mount one of them.
-  std::vector<const nlohmann::json*> services_of(const std::string& app) const;
-  std::vector<const nlohmann::json*> users_of(const std::string& app, const std::set<std::string>& volumes) const;
+  std::vector<const Service*> services_of(const std::string& app) const;
+  std::vector<const Service*> users_of(const std::string& app, const std::set<std::string>& volumes) const;
   // Returns the volumes of an application that backups cover, by their instances.
   NodeVolumes volumes_of(const std::string& app) const;
   // Returns the covered volumes that the application has lost with their nodes.
@@ -48,9 +48,7 @@ struct DataView {
 // Returns whether a name in the ledger is that of a volume, and not a path or a template.
 bool is_named_volume(const std::string& name);
 
-// Returns a service's constraints, without those that hold it with its volumes.
-nlohmann::json own_constraints(const nlohmann::json& service);
 // Returns the replicas that a service is to have when no job stops it.
-uint64_t wanted_replicas(const nlohmann::json& service);
+uint64_t wanted_replicas(const Service& service);
 
 }  // namespace terrace::node

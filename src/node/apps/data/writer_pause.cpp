@@ -6,8 +6,8 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/volumes.h"
+#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

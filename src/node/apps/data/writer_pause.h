@@ -14,9 +14,6 @@
 
 namespace terrace::node {
 
-// The label of a backup's container, with the longest pause in seconds.
-inline constexpr const char* kPauseLabel = "terrace.pause";
-
 class WriterPause {
  public:
   WriterPause(Loop& loop, DockerEngine& docker, Log& log) : loop_(loop), docker_(docker), warnings_(log) {}

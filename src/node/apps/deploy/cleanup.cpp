@@ -18,12 +18,9 @@ constexpr Duration kRemoveTimeout = std::chrono::minutes(1);
 constexpr size_t kVersionsKept = 10;
 
 // Adds the names of a service's configs and secrets, and the ids of its networks.
-void add_used_objects(const Json& service, std::set<std::string>& used) {
-  const Json& task = object_at(object_at(service, "Spec"), "TaskTemplate");
-  const Json& container = object_at(task, "ContainerSpec");
-  for (const Json& each : list_at(container, "Configs")) used.insert(text_at(each, "ConfigName"));
-  for (const Json& each : list_at(container, "Secrets")) used.insert(text_at(each, "SecretName"));
-  for (const Json& each : list_at(task, "Networks")) used.insert(text_at(each, "Target"));
+void add_used_objects(const Service& service, std::set<std::string>& used) {
+  const TaskSpec& task = service.task;
+  for (const auto* each : {&task.configs, &task.secrets, &task.networks}) used.insert(each->begin(), each->end());
 }
 
 }  // namespace
@@ -40,12 +37,13 @@ Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<st
   const DockerEngine::Response services = co_await docker.get(path);
   if (!services.ok()) co_return Failure{services.error().message};
   std::set<std::string> used;
-  for (const Json& service : *services) {
-    if (std::ranges::count(kept, name_in_stack(service)) > 0) {
+  const std::vector<Service> deployed = parse_services(*services);
+  for (const Service& service : deployed) {
+    if (std::ranges::count(kept, service.name) > 0) {
       add_used_objects(service, used);
       continue;
     }
-    path = "/services/" + text_at(service, "ID");
+    path = "/services/" + service.id;
     const DockerEngine::Response removed = co_await docker.erase(path);
     if (!removed.ok()) co_return Failure{removed.error().message};
   }

@@ -22,7 +22,8 @@
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/versions/changes.h"
 #include "node/apps/versions/migrations.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/fields.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -75,11 +76,11 @@ void mark_restarts(Composition& composition, const Restarts& restarts) {
 // Returns whether a task of a removed service still has one of the volumes open.
 bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
   std::set<std::string> services;
-  for (const Json& service : docker.services) services.insert(text_at(service, "ID"));
+  for (const Service& service : docker.services) services.insert(service.id);
   const std::set<std::string> nodes = ready_node_ids(docker.nodes);  // only these report their tasks
-  return std::any_of(docker.tasks.begin(), docker.tasks.end(), [&](const Json& task) {
-    return !services.contains(text_at(task, "ServiceID")) && nodes.contains(text_at(task, "NodeID")) &&
-           task_state(task) == "running" && overlap(data_mounts(object_at(task, "Spec")), volumes);
+  return std::ranges::any_of(docker.tasks, [&](const SwarmTask& task) {
+    return !services.contains(task.service_id) && nodes.contains(task.node_id) && task.state == TaskState::kRunning &&
+           overlap(task.spec.volumes, volumes);
   });
 }
 
@@ -226,18 +227,19 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
   co_return Status<DeploymentError>();
 }
 
-std::vector<Json> AppDeployment::retiring_services(const std::string& app, const std::vector<std::string>& kept) const {
-  std::vector<Json> services;
-  for (const Json& service : parts_.observed.docker().services) {
-    const bool is_own = text_at(spec_labels(service), kStackLabel) == app;
-    if (is_own && std::ranges::count(kept, name_in_stack(service)) == 0) services.push_back(service);
+std::vector<Service> AppDeployment::retiring_services(const std::string& app,
+                                                      const std::vector<std::string>& kept) const {
+  std::vector<Service> services;
+  for (const Service& service : parts_.observed.docker().services) {
+    const bool is_own = service.app == app;
+    if (is_own && std::ranges::count(kept, service.name) == 0) services.push_back(service);
   }
   return services;
 }
 
-Task<Status<DeploymentError>> AppDeployment::remove_service(Json service, std::string reason) {
-  parts_.log.write(LogLevel::kInfo, "removing " + text_at(object_at(service, "Spec"), "Name") + " first: " + reason);
-  const std::string path = "/services/" + text_at(service, "ID");
+Task<Status<DeploymentError>> AppDeployment::remove_service(Service service, std::string reason) {
+  parts_.log.write(LogLevel::kInfo, "removing " + service.full_name + " first: " + reason);
+  const std::string path = "/services/" + service.id;
   const DockerEngine::Response removed = co_await parts_.docker.erase(path);
   if (!removed.ok()) co_return Failure{retryable(removed.error().message)};
   co_return Status<DeploymentError>();
@@ -254,9 +256,9 @@ Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Compo
       needed.merge(data_mounts_in(app, next.document, service));
   }
   bool is_open = is_still_open(parts_.observed.docker(), needed);
-  const std::vector<Json> retiring = retiring_services(app, service_names(next));
-  for (const Json& service : retiring) {
-    if (!overlap(data_mounts(object_at(object_at(service, "Spec"), "TaskTemplate")), needed)) continue;
+  const std::vector<Service> retiring = retiring_services(app, service_names(next));
+  for (const Service& service : retiring) {
+    if (!overlap(service.task.volumes, needed)) continue;
     const Status<DeploymentError> removed = co_await remove_service(service, "a new service has its volume");
     if (!removed.ok()) co_return removed;
     is_open = true;
@@ -277,13 +279,13 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
   arguments.emplace_back("--with-registry-auth");
   if (*detaches_) arguments.emplace_back("--detach=true");
   arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
-  std::vector<Json> retiring = retiring_services(app, services);
+  std::vector<Service> retiring = retiring_services(app, services);
   while (true) {
     const Result<std::string, DockerError> ran = co_await parts_.docker.run(arguments, kDeployTimeout);
     if (ran.ok()) co_return Status<DeploymentError>();
     // Docker has accepted the file by now, and names the service that has a port.
-    const auto owner = std::ranges::find_if(retiring, [&](const Json& service) {
-      const std::string words = "already in use by service '" + text_at(object_at(service, "Spec"), "Name") + "'";
+    const auto owner = std::ranges::find_if(retiring, [&](const Service& service) {
+      const std::string words = "already in use by service '" + service.full_name + "'";
       return ran.error().message.find(words) != std::string::npos;
     });
     if (owner == retiring.end()) co_return Failure{from_docker(ran.error())};
@@ -298,10 +300,9 @@ std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& ap
   std::map<std::string, Json> tasks;
   for (const ServiceView& view : parts_.observed.services(app)) {
     if (view.phase != ServicePhase::kFailed || !view.has_ended_tasks) continue;
-    for (const Json& service : parts_.observed.docker().services) {
-      const Json& spec = object_at(service, "Spec");
-      if (text_at(spec, "Name") == app + "_" + view.name && object_at(spec, "Mode").contains("Replicated"))
-        tasks[view.name] = object_at(spec, "TaskTemplate");
+    for (const Service& service : parts_.observed.docker().services) {
+      if (service.full_name == app + "_" + view.name && service.is_replicated())
+        tasks[view.name] = service.task_template();
     }
   }
   return tasks;
@@ -316,23 +317,23 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
   const DockerEngine::Response all = co_await parts_.docker.get(path);
   if (!all.ok()) co_return Failure{retryable(all.error().message)};
   std::set<std::string> ports;
-  std::vector<Json> retiring;
-  for (const Json& service : *all) {
-    if (std::ranges::count(services, name_in_stack(service)) == 0) {
+  std::vector<Service> retiring;
+  const std::vector<Service> deployed = parse_services(*all);
+  for (const Service& service : deployed) {
+    if (std::ranges::count(services, service.name) == 0) {
       retiring.push_back(service);
       continue;
     }
     ports.merge(host_ports(service));
-    Json spec = with_api_settings(object_at(service, "Spec"), rendering.api_settings[name_in_stack(service)]);
-    if (rendering.spared.contains(name_in_stack(service)))
-      spec["Labels"].update(rendering.spared[name_in_stack(service)]);
-    if (spec["TaskTemplate"] == abandoned[name_in_stack(service)]) force_update(spec);
-    if (spec == object_at(service, "Spec")) continue;
-    path = update_path(service);
+    Json spec = with_api_settings(service.spec, rendering.api_settings[service.name]);
+    if (rendering.spared.contains(service.name)) spec["Labels"].update(rendering.spared[service.name]);
+    if (spec["TaskTemplate"] == abandoned[service.name]) force_update(spec);
+    if (spec == service.spec) continue;
+    path = service.update_path();
     const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));
     if (!updated.ok()) co_return Failure{from_docker(updated.error())};
   }
-  for (const Json& service : retiring) {
+  for (const Service& service : retiring) {
     if (!overlap(host_ports(service), ports)) continue;
     const Status<DeploymentError> removed = co_await remove_service(service, "a new service has its port");
     if (!removed.ok()) co_return removed;
@@ -387,7 +388,7 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
     const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
     const DataService data{app, name, data_mounts_in(app, document, service),
                            scales.contains(name) ? scales.at(name) : replicas,
-                           list_at(object_at(deploy, "placement"), "constraints")};
+                           strings_at(object_at(deploy, "placement"), "constraints")};
     if (data.volumes.empty()) continue;
     if (!text_at(deploy, "mode").starts_with("global"))
       addition.constraints = holds_for(data, parts_.volumes, docker.nodes);
@@ -401,13 +402,13 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
     all[name].lock = port;
     all[name].labels[kLockLabel] = std::to_string(port);
   }
-  for (const Json& service : docker.services) {
-    const auto addition = all.find(name_in_stack(service));
-    if (addition == all.end() || text_at(spec_labels(service), kStackLabel) != app) continue;
-    if (spec_labels(service).contains(kStoppedLabel)) continue;  // the deploy must start it
-    const bool gets_hold = !addition->second.constraints.empty() && number_at(spec_labels(service), kHeldLabel) == 0;
+  for (const Service& service : docker.services) {
+    const auto addition = all.find(service.name);
+    if (addition == all.end() || service.app != app) continue;
+    if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
+    const bool gets_hold = !addition->second.constraints.empty() && label_number(service.labels, kHeldLabel) == 0;
     if ((gets_hold || restarts_for_login(service, docker.tasks)) && lock_of(service) == addition->second.lock)
-      addition->second.spared = text_at(spec_labels(service), kFingerprintLabel);
+      addition->second.spared = label_text(service.labels, kFingerprintLabel);
   }
   return all;
 }
@@ -429,7 +430,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
     const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }
-  const Json& nodes = parts_.observed.docker().nodes;
+  const std::vector<SwarmNode>& nodes = parts_.observed.docker().nodes;
   const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
   if (!fits.ok() && name != record.good.version) co_return Failure{permanent(fits.error())};
   avoid_unfit_nodes(loaded->composition, *version.architectures, nodes);

@@ -72,8 +72,8 @@ class AppDeployment {
   Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services, Rendering rendering,
                                                 std::map<std::string, nlohmann::json> abandoned);
   std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
-  Task<Status<DeploymentError>> remove_service(nlohmann::json service, std::string reason);
-  std::vector<nlohmann::json> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
+  Task<Status<DeploymentError>> remove_service(Service service, std::string reason);
+  std::vector<Service> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
   ServiceAdditions additions(const std::string& app, const Loaded& loaded, const Scales& scales) const;
 
   Parts parts_;

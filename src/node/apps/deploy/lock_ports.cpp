@@ -2,7 +2,6 @@
 
 #include "base/json_fields.h"
 #include "node/apps/deploy/render.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/tasks/volumes.h"
 
@@ -34,21 +33,21 @@ bool can_lock(const Json& service, uint64_t replicas, uint64_t nodes) {
 
 std::map<std::string, int> lock_ports(const std::string& app, const Json& document,
                                       const std::map<std::string, std::set<std::string>>& locked,
-                                      const Json& services) {
+                                      const std::vector<Service>& services) {
   std::set<int> taken;
   for (const Json& service : object_at(document, "services")) taken.merge(published_ports(service, "udp"));
   std::set<std::string> needed;
   for (const auto& [name, volumes] : locked) needed.insert(volumes.begin(), volumes.end());
   std::map<std::string, int> ports;
-  for (const Json& service : services) {
-    const std::string name = name_in_stack(service);
-    const bool is_own = text_at(spec_labels(service), kStackLabel) == app;
+  for (const Service& service : services) {
+    const std::string& name = service.name;
+    const bool is_own = service.app == app;
     const int lock = lock_of(service);
     if (is_own && locked.contains(name) && lock != 0 && taken.insert(lock).second) ports[name] = lock;
     const bool is_retiring = is_own && !object_at(document, "services").contains(name);
-    if (is_retiring && overlap(data_volumes_of(service), needed)) continue;
-    for (const Json& port : list_at(object_at(object_at(service, "Spec"), "EndpointSpec"), "Ports")) {
-      if (text_at(port, "Protocol") == "udp") taken.insert(static_cast<int>(number_at(port, "PublishedPort")));
+    if (is_retiring && overlap(service.task.volumes, needed)) continue;
+    for (const ServicePort& port : service.ports) {
+      if (port.protocol == "udp") taken.insert(static_cast<int>(port.published));
     }
   }
   for (const auto& [name, volumes] : locked) {

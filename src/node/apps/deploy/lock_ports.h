@@ -8,6 +8,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "node/docker/docker_view.h"
+
 namespace terrace::node {
 
 // Returns whether a Compose service with data can have a lock. `nodes` is the number of nodes that it may run on.
@@ -17,6 +19,6 @@ bool can_lock(const nlohmann::json& service, uint64_t replicas, uint64_t nodes);
 // `services` is Docker's list. A service keeps its port, because Docker restarts the tasks for a new one.
 std::map<std::string, int> lock_ports(const std::string& app, const nlohmann::json& document,
                                       const std::map<std::string, std::set<std::string>>& locked,
-                                      const nlohmann::json& services);
+                                      const std::vector<Service>& services);
 
 }  // namespace terrace::node

@@ -8,6 +8,7 @@
 #include "compose/cron.h"
 #include "node/apps/deploy/api_settings.h"
 #include "node/apps/tasks/volume_lock.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 

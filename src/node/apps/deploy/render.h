@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/apps/compat/compose.h"
-#include "node/apps/tasks/service_labels.h"
+#include "node/docker/labels.h"
 #include "records/apps.h"
 
 namespace terrace::node {

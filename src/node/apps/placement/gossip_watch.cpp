@@ -23,8 +23,8 @@ Task<Status<>> GossipWatch::observe() {
   for (const nlohmann::json& peer : list_at(*network, "Peers")) heard.insert(text_at(peer, "IP"));
   if (heard.empty()) co_return Failure{"Docker lists no peers of the network ingress"};
   std::set<std::string> silent;
-  for (const nlohmann::json& node : observed_.docker().nodes) {
-    if (!heard.contains(text_at(object_at(node, "Status"), "Addr"))) silent.insert(instance_of_node(node));
+  for (const SwarmNode& node : observed_.docker().nodes) {
+    if (!heard.contains(node.address)) silent.insert(node.instance);
   }
   silent_.observe(silent, clock_.monotonic());
   co_return Status<>();

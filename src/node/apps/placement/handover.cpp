@@ -1,8 +1,6 @@
 #include "node/apps/placement/handover.h"
 
-#include "base/json_fields.h"
 #include "node/apps/state/observed_state.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/service_update.h"
 #include "node/runtime/background_task.h"
@@ -27,11 +25,11 @@ Task<Result<std::set<std::string>>> Handover::move_services(std::set<std::string
   const Result<DockerView> docker = co_await read_docker_view(docker_);
   if (!docker.ok()) co_return Failure{docker.error()};
   HandoverStep step = next_handover_step(*docker, leaving, clock_.wall());
-  for (const nlohmann::json& service : step.moved) {
-    nlohmann::json spec = object_at(service, "Spec");
+  for (const Service& service : step.moved) {
+    nlohmann::json spec = service.spec;
     force_update(spec);
     log_.write(LogLevel::kInfo,
-               text_at(spec, "Name") + " is being rescheduled, because all of its tasks are on nodes that are leaving");
+               service.full_name + " is being rescheduled, because all of its tasks are on nodes that are leaving");
     const Status<> updated = co_await update_service(docker_, service, std::move(spec));
     if (!updated.ok()) co_return Failure{updated.error()};
   }

@@ -4,11 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "base/json_fields.h"
 #include "node/apps/tasks/balance.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -20,12 +18,8 @@ constexpr Duration kFirstMoveRetry = std::chrono::minutes(1);
 constexpr Duration kLastMoveRetry = std::chrono::minutes(30);
 constexpr Duration kOneNodeLimit = std::chrono::minutes(3);  // for a new node to settle, and for a move
 
-std::string name_of_service(const nlohmann::json& service) {
-  return text_at(object_at(service, "Spec"), "Name");
-}
-
 std::tuple<std::string, std::string, std::string> attempt_at(const Imbalance& imbalance) {
-  return {text_at(*imbalance.service, "ID"), text_at(spec_labels(*imbalance.service), kDeployLabel), imbalance.node};
+  return {imbalance.service->id, label_text(imbalance.service->labels, kDeployLabel), imbalance.node};
 }
 
 }  // namespace
@@ -34,17 +28,17 @@ void Rebalancer::observe() {
   const DockerView& docker = observed_.docker();
   const Duration now = clock_.monotonic();
   std::set<std::string> schedulable;
-  for (const nlohmann::json& node : docker.nodes) {
-    if (is_schedulable(node)) schedulable.insert(text_at(node, "ID"));
+  for (const SwarmNode& node : docker.nodes) {
+    if (node.is_schedulable()) schedulable.insert(node.id);
   }
   schedulable_.observe(schedulable, now);
   // The extra task of a move hides an imbalance.
-  if (std::any_of(docker.services.begin(), docker.services.end(), is_moving)) return;
+  if (std::ranges::any_of(docker.services, is_moving)) return;
   std::set<std::string> on_one_node;
   std::set<Attempt> open;
   for (const Imbalance& imbalance : imbalances(docker)) {
     open.insert(attempt_at(imbalance));
-    if (imbalance.is_on_one_node) on_one_node.insert(name_of_service(*imbalance.service));
+    if (imbalance.is_on_one_node) on_one_node.insert(imbalance.service->full_name);
   }
   on_one_node_.observe(on_one_node, now);
   std::erase_if(retries_, [&](const auto& each) { return !open.contains(each.first); });
@@ -52,7 +46,7 @@ void Rebalancer::observe() {
 
 Task<Status<>> Rebalancer::reconcile() {
   const DockerView& docker = observed_.docker();
-  for (const nlohmann::json& service : docker.services) {
+  for (const Service& service : docker.services) {
     if (!is_moving(service)) continue;
     std::optional<nlohmann::json> spec = end_move(service, docker.tasks, clock_.wall());
     if (!spec) co_return Status<>();
@@ -60,22 +54,22 @@ Task<Status<>> Rebalancer::reconcile() {
   }
   const std::vector<Imbalance> found = imbalances(docker);
   for (const Imbalance& imbalance : found) {
-    const nlohmann::json& service = *imbalance.service;
-    const std::string app = text_at(spec_labels(service), kStackLabel);
+    const Service& service = *imbalance.service;
+    const std::string app = service.app;
     const AppRecord* record = observed_.record(app);
     const std::vector<ServiceView> views = observed_.services(app);
-    const auto view = std::ranges::find(views, name_in_stack(service), &ServiceView::name);
+    const auto view = std::ranges::find(views, service.name, &ServiceView::name);
     // An update of the service would run its completed tasks again.
     if (view == views.end() || view->phase != ServicePhase::kRunning || view->has_ended_tasks) continue;
     const Attempt attempt = attempt_at(imbalance);
     const Retry retry = retries_.contains(attempt) ? retries_.at(attempt) : Retry{};
     if ((record != nullptr && !has_ended(record->phase)) || clock_.monotonic() < retry.at) continue;
     if (!schedulable_.has_lasted(imbalance.node, kNodeSettleTime, clock_.monotonic())) continue;
-    log_.write(LogLevel::kInfo, name_of_service(service) + " is being rebalanced, because a node has no tasks");
+    log_.write(LogLevel::kInfo, service.full_name + " is being rebalanced, because a node has no tasks");
     const Status<> begun = co_await update_service(docker_, service, begin_move(service));
     const Duration delay = std::clamp(2 * retry.delay, kFirstMoveRetry, kLastMoveRetry);
     if (begun.ok()) retries_[attempt] = {delay, clock_.monotonic() + delay};
-    if (begun.ok()) history_.note_move(app, "a task of " + name_in_stack(service) + ", to a node that has none");
+    if (begun.ok()) history_.note_move(app, "a task of " + service.name + ", to a node that has none");
     co_return begun;
   }
   co_return Status<>();

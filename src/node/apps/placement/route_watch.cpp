@@ -5,10 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/public_services.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
 
 namespace terrace::node {
@@ -23,9 +20,9 @@ constexpr Duration kGapRepairInterval = std::chrono::minutes(10);
 
 void RouteWatch::observe() {
   std::map<std::string, std::set<std::string>> lacking;  // instances by host
-  for (const nlohmann::json& node : observed_.docker().nodes) {
-    const auto report = observed_.reports().find(instance_of_node(node));
-    if (report == observed_.reports().end() || !is_schedulable(node)) continue;
+  for (const SwarmNode& node : observed_.docker().nodes) {
+    const auto report = observed_.reports().find(node.instance);
+    if (report == observed_.reports().end() || !node.is_schedulable()) continue;
     for (const std::string& host : report->second.unserved) lacking[host].insert(report->first);
   }
   const Duration now = clock_.monotonic();
@@ -44,15 +41,14 @@ void RouteWatch::observe() {
 }
 
 Task<Status<>> RouteWatch::reconcile() {
-  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
-  for (const nlohmann::json* service : services) {
-    nlohmann::json spec = object_at(*service, "Spec");
-    const auto gap = gaps_.find(text_at(spec, "Name"));
+  const std::vector<const Service*> services = observed_.updatable_services();
+  for (const Service* service : services) {
+    nlohmann::json spec = service->spec;
+    const auto gap = gaps_.find(service->full_name);
     if (gap == gaps_.end() || clock_.monotonic() < gap->second.repair_at || !restarts_unnoticed(*service)) continue;
     gap->second.repair_at = clock_.monotonic() + kGapRepairInterval;
     log_.write(LogLevel::kInfo, gap->first + " gets new tasks, because a proxy does not find the running ones");
-    history_.note_move(text_at(spec_labels(*service), kStackLabel),
-                       name_in_stack(*service) + " gets new tasks, because a proxy does not find the running ones");
+    history_.note_move(service->app, service->name + " gets new tasks, because a proxy does not find the running ones");
     force_update(spec);
     co_return co_await update_service(docker_, *service, std::move(spec));
   }

@@ -1,7 +1,7 @@
 #include "node/apps/placement/volume_keeper.h"
 
-#include "base/json_fields.h"
 #include "node/apps/tasks/service_update.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -39,13 +39,13 @@ Task<Status<>> VolumeKeeper::replace(VolumeLedger ledger) {
 
 Task<Status<>> VolumeKeeper::reconcile() {
   if (ledger_.empty()) co_return Status<>();
-  const std::vector<const nlohmann::json*> services = observed_.updatable_services();
-  for (const nlohmann::json* service : services) {
+  const std::vector<const Service*> services = observed_.updatable_services();
+  for (const Service* service : services) {
     std::optional<nlohmann::json> spec = held_spec(policy_, *service, ledger_, observed_.docker().nodes);
     if (!spec) continue;
-    const bool is_held = number_at(object_at(*spec, "Labels"), kHeldLabel) > 0;
-    log_.write(LogLevel::kInfo, text_at(*spec, "Name") + (is_held ? " is pinned to the nodes that have its volumes"
-                                                                  : " may start on another node"));
+    const bool is_held = label_number(parse_service_spec(*spec).labels, kHeldLabel) > 0;
+    log_.write(LogLevel::kInfo, service->full_name + (is_held ? " is pinned to the nodes that have its volumes"
+                                                              : " may start on another node"));
     const Status<> updated = co_await update_service(docker_, *service, std::move(*spec));
     if (!updated.ok()) co_return updated;
   }

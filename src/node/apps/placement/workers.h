@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "node/apps/tasks/capacity.h"
+#include "node/docker/docker_view.h"
 #include "node/etcd/cluster_groups.h"
 
 namespace terrace::node {

@@ -2,8 +2,8 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/tasks.h"
+#include "node/docker/labels.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -64,13 +64,12 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
   co_return version;
 }
 
-PinnedImages images_in_use(const nlohmann::json& services, const std::string& app, const std::string& version) {
+PinnedImages images_in_use(const std::vector<Service>& services, const std::string& app, const std::string& version) {
   PinnedImages pinned;
-  for (const nlohmann::json& service : services) {
-    const nlohmann::json& labels = object_at(object_at(service, "Spec"), "Labels");
-    const bool is_of_version = text_at(labels, kStackLabel) == app && text_at(labels, kVersionLabel) == version;
-    const std::string image = image_of(service);
-    if (is_of_version && image.find('@') != std::string::npos) pinned[name_in_stack(service)] = image;
+  for (const Service& service : services) {
+    const bool is_of_version = service.app == app && label_text(service.labels, kVersionLabel) == version;
+    const std::string& image = service.task.image;
+    if (is_of_version && image.find('@') != std::string::npos) pinned[service.name] = image;
   }
   return pinned;
 }

@@ -7,6 +7,7 @@
 
 #include "node/apps/compat/compose.h"
 #include "node/apps/registry/logins.h"
+#include "node/docker/docker_view.h"
 #include "node/swarm/docker_engine.h"
 #include "records/apps.h"
 
@@ -20,6 +21,6 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
                                 Log& log);
 
 // Returns the digests that Docker's services of a version have. Older agents left it to Docker to look them up.
-PinnedImages images_in_use(const nlohmann::json& services, const std::string& app, const std::string& version);
+PinnedImages images_in_use(const std::vector<Service>& services, const std::string& app, const std::string& version);
 
 }  // namespace terrace::node

@@ -26,17 +26,17 @@ class LoginUpdater {
   // Updates all services that it can, and returns the last error.
   Task<Status<>> reconcile();
   // Returns the value of X-Registry-Auth for a service's image.
-  Task<Result<std::string>> auth_for(nlohmann::json service);
+  Task<Result<std::string>> auth_for(Service service);
   // Makes the next pass read the logins again.
   void reset() { registries_.clear(); }
   // Marks the applications as degraded whose token is overdue, because their next task may not get its image.
   void add_to(AppsReport& report) const;
 
  private:
-  std::vector<const nlohmann::json*> renewable_services() const;
-  bool uses_ecr(const nlohmann::json& service) const;
-  Task<Result<Login>> current_login(nlohmann::json service);
-  Task<Status<>> update(nlohmann::json service);
+  std::vector<const Service*> renewable_services() const;
+  bool uses_ecr(const Service& service) const;
+  Task<Result<Login>> current_login(Service service);
+  Task<Status<>> update(Service service);
   int64_t now() const;
 
   aws::Client& client_;

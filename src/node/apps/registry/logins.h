@@ -10,9 +10,6 @@
 
 namespace terrace::node {
 
-// The label of a service with the id of the login that it has.
-inline constexpr const char* kLoginLabel = "terrace.login";
-
 struct Login {
   std::string id;           // changes with each `terrace apps login`; empty if an older command stored it
   std::string credentials;  // "USER:PASSWORD"

@@ -6,10 +6,8 @@
 #include <re2/re2.h>
 
 #include "base/age.h"
-#include "base/json_fields.h"
 #include "node/apps/confinement/confinement.h"
 #include "node/apps/runs/run_services.h"
-#include "node/apps/tasks/service_labels.h"
 
 namespace terrace::node {
 
@@ -93,15 +91,15 @@ RunView RunKeeper::view(const DataRuns& data) const {
   return view;
 }
 
-const nlohmann::json* RunKeeper::service_named(const std::string& name) const {
-  for (const nlohmann::json& service : parts_.observed.docker().services) {
-    if (text_at(object_at(service, "Spec"), "Name") == name) return &service;
+const Service* RunKeeper::service_named(const std::string& name) const {
+  for (const Service& service : parts_.observed.docker().services) {
+    if (service.full_name == name) return &service;
   }
   return nullptr;
 }
 
 Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
-  const nlohmann::json* service = service_named(run.app + "_" + run.service);
+  const Service* service = service_named(run.app + "_" + run.service);
   if (service == nullptr) co_return Failure{run.service + " no longer exists"};
   if (!parts_.stacks.was_read()) co_return Failure{std::string("it is not known whether the application is confined")};
   nlohmann::json spec = run_spec(run, *service);
@@ -140,8 +138,8 @@ Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step, Data
 }
 
 Task<Status<>> RunKeeper::create(Run run, nlohmann::json spec, Duration decided) {
-  nlohmann::json service{{"Spec", spec}};
-  service["Spec"]["Labels"][kStackLabel] = run.app;  // which decides on the login
+  Service service = parse_service_spec(spec);
+  service.app = run.app;  // which decides on the login
   const Result<std::string> auth = co_await parts_.logins.auth_for(std::move(service));
   if (!auth.ok()) co_return Failure{auth.error()};
   if (parts_.clock.monotonic() - decided >= kRunDecisionLifetime) co_return Status<>();
@@ -151,11 +149,11 @@ Task<Status<>> RunKeeper::create(Run run, nlohmann::json spec, Duration decided)
 }
 
 Task<Status<>> RunKeeper::end_service(std::string name, bool removes) {
-  const nlohmann::json& service = *service_named(name);
-  nlohmann::json spec = object_at(service, "Spec");
+  const Service& service = *service_named(name);
+  nlohmann::json spec = service.spec;
   spec["Mode"]["Replicated"]["Replicas"] = 0;
-  Task<DockerEngine::Response> request = removes ? parts_.docker.erase("/services/" + text_at(service, "ID"))
-                                                 : parts_.docker.post(update_path(service), std::move(spec));
+  Task<DockerEngine::Response> request = removes ? parts_.docker.erase("/services/" + service.id)
+                                                 : parts_.docker.post(service.update_path(), std::move(spec));
   const DockerEngine::Response done = co_await request;
   if (!done.ok()) co_return Failure{done.error().message};
   co_return Status<>();

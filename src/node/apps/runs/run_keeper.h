@@ -56,7 +56,7 @@ class RunKeeper {
 
  private:
   RunView view(const DataRuns& data) const;
-  const nlohmann::json* service_named(const std::string& name) const;
+  const Service* service_named(const std::string& name) const;
   Task<Status<>> read_requests();
   Task<Status<>> write(RunBook next);
   Task<Status<>> delete_recorded_requests();

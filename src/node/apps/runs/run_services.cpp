@@ -1,11 +1,8 @@
 #include "node/apps/runs/run_services.h"
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/swarm/departures.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -16,29 +13,26 @@ using Json = nlohmann::json;
 constexpr int kStartFailed = 128;  // Docker's own code for a container that it could not start, as on a full disk
 constexpr int kKilled = 137;       // the exit code after SIGKILL, as for lack of memory
 
-void read_run_task(const Json& task, RunTask& run) {
-  const Json& status = object_at(task, "Status");
-  const Json& container = object_at(status, "ContainerStatus");
-  const std::string state = text_at(status, "State");
-  run.error = text_at(status, "Err");
+void read_run_task(const SwarmTask& task, RunTask& run) {
+  const TaskState state = task.state;
+  run.error = task.error;
   if (run.error.starts_with("task: non-zero exit")) run.error.clear();  // says no more than the exit code
-  if (state == "complete" || state == "failed" || state == "rejected") {
+  if (state == TaskState::kComplete || state == TaskState::kFailed || state == TaskState::kRejected) {
     run.state = RunTask::State::kEnded;
-    const auto code = static_cast<int>(number_at(container, "ExitCode"));
+    const auto code = static_cast<int>(task.exit_code);
     const bool has_started = code != kStartFailed || !run.error.starts_with(kStartError);
-    if (state == "complete" || (code != 0 && has_started)) run.exit_code = code;
-  } else if (!should_run(task) || state == "shutdown" || state == "orphaned") {
+    if (state == TaskState::kComplete || (code != 0 && has_started)) run.exit_code = code;
+  } else if (!task.should_run() || state == TaskState::kShutdown || state == TaskState::kOrphaned) {
     run.state = RunTask::State::kLost;
-  } else if (state == "running") {
+  } else if (state == TaskState::kRunning) {
     run.state = RunTask::State::kRunning;
   }
 }
 
 }  // namespace
 
-Json run_spec(const Run& run, const Json& service) {
-  const Json& original = object_at(service, "Spec");
-  Json task = object_at(original, "TaskTemplate");
+Json run_spec(const Run& run, const Service& service) {
+  Json task = service.task_template();
   task["RestartPolicy"] = {{"Condition", "none"}};
   if (task.contains("Networks")) {
     for (Json& network : task["Networks"]) network.erase("Aliases");
@@ -49,9 +43,9 @@ Json run_spec(const Run& run, const Json& service) {
   if (!run.command.empty()) container["Args"] = run.command;
   Json labels{{kRunLabel, run.id}};
   // Such a service has no tasks of its own, so the ledger of volumes follows its runs.
-  if (object_at(original, "Labels").contains(kIdleLabel)) labels[kRunOfLabel] = text_at(service, "ID");
-  if (spec_labels(service).contains(kRegistryErrorLabel))
-    labels[kRegistryErrorLabel] = text_at(spec_labels(service), kRegistryErrorLabel);
+  if (service.labels.contains(kIdleLabel)) labels[kRunOfLabel] = service.id;
+  if (service.labels.contains(kRegistryErrorLabel))
+    labels[kRegistryErrorLabel] = label_text(service.labels, kRegistryErrorLabel);
   return {{"Name", run.name()},
           {"Labels", std::move(labels)},
           {"TaskTemplate", std::move(task)},
@@ -62,22 +56,21 @@ Json run_spec(const Run& run, const Json& service) {
 std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
   std::map<std::string, RunTask> runs;
   std::map<std::string, RunTask*> by_id;
-  for (const Json& service : docker.services) {
-    const Json& spec = object_at(service, "Spec");
-    if (!object_at(spec, "Labels").contains(kRunLabel)) continue;
-    RunTask& run = runs[text_at(spec, "Name")];
-    run.is_stopped = number_at(object_at(object_at(spec, "Mode"), "Replicated"), "Replicas") == 0;
+  for (const Service& service : docker.services) {
+    if (!service.labels.contains(kRunLabel)) continue;
+    RunTask& run = runs[service.full_name];
+    run.is_stopped = service.replicas == 0;
     if (run.is_stopped) run.state = RunTask::State::kLost;
-    by_id[text_at(service, "ID")] = &run;
+    by_id[service.id] = &run;
   }
   if (runs.empty()) return runs;
   std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
-  for (const Json& task : docker.tasks) {
-    const auto run = by_id.find(text_at(task, "ServiceID"));
+  for (const SwarmTask& task : docker.tasks) {
+    const auto run = by_id.find(task.service_id);
     if (run == by_id.end()) continue;
-    run->second->instance = instances[text_at(task, "NodeID")];
+    run->second->instance = instances[task.node_id];
     read_run_task(task, *run->second);
-    if (run->second->exit_code == kKilled && docker.awaiting_causes.contains(text_at(task, "ID")))
+    if (run->second->exit_code == kKilled && docker.awaiting_causes.contains(task.id))
       run->second->state = RunTask::State::kRunning;
   }
   return runs;

@@ -10,7 +10,7 @@
 namespace terrace::node {
 
 // Returns the spec of a run: that of its service, with one task, and without ports, aliases, health check and restarts.
-nlohmann::json run_spec(const Run& run, const nlohmann::json& service);
+nlohmann::json run_spec(const Run& run, const Service& service);
 
 // Returns the task of each run's service, by the service's name.
 std::map<std::string, RunTask> run_tasks(const DockerView& docker);

@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
+#include "node/docker/labels.h"
+#include "node/docker/swarm_task.h"
 #include "node/runtime/background_task.h"
-#include "node/swarm/departures.h"
 #include "records/catalog.h"
 
 namespace terrace::node {
@@ -30,8 +29,8 @@ Task<Result<bool>> ChangeWatch::has_ended_run() {
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   std::set<std::string> ended;
-  for (const nlohmann::json& task : *tasks) {
-    if (!may_still_run(task)) ended.insert(text_at(task, "ID"));
+  for (const SwarmTask& task : parse_tasks(*tasks)) {
+    if (!task.may_still_run()) ended.insert(task.id);
   }
   const bool is_new = !std::ranges::includes(ended_, ended);
   ended_ = std::move(ended);

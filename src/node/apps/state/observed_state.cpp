@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -19,16 +18,16 @@ std::string stack_path(const std::string& kind, const std::string& app) {
 }
 
 Task<Result<DockerView>> read_docker_view(DockerEngine& engine) {
-  DockerView docker;
+  nlohmann::json services, tasks, nodes;
   const std::pair<const char*, nlohmann::json*> lists[] = {
-      {"/services", &docker.services}, {"/tasks", &docker.tasks}, {"/nodes", &docker.nodes}};
+      {"/services", &services}, {"/tasks", &tasks}, {"/nodes", &nodes}};
   for (const auto& [name, list] : lists) {
     const std::string path = name;
     DockerEngine::Response response = co_await engine.get(path);
     if (!response.ok()) co_return Failure{response.error().message};
     *list = std::move(*response);
   }
-  co_return docker;
+  co_return parse_docker_view(services, tasks, nodes);
 }
 
 Task<Status<>> ObservedState::refresh() {
@@ -71,18 +70,17 @@ std::vector<ServiceView> ObservedState::services(const std::string& app) const {
   return found == services_.end() ? std::vector<ServiceView>() : found->second;
 }
 
-std::vector<const nlohmann::json*> ObservedState::updatable_services() const {
-  std::vector<const nlohmann::json*> found;
-  for (const nlohmann::json& service : docker_.services) {
-    const std::string app = text_at(object_at(object_at(service, "Spec"), "Labels"), kStackLabel);
+std::vector<const Service*> ObservedState::updatable_services() const {
+  std::vector<const Service*> found;
+  for (const Service& service : docker_.services) {
+    const std::string& app = service.app;
     const auto views = services_.find(app);
     if (views == services_.end() || record(app) == nullptr || !has_ended(record(app)->phase)) continue;
-    const auto view = std::ranges::find(views->second, name_in_stack(service), &ServiceView::name);
+    const auto view = std::ranges::find(views->second, service.name, &ServiceView::name);
+    if (view == views->second.end() || view->has_ended_tasks || service.labels.contains(kStoppedLabel)) continue;
     // An update also makes Docker forget that it has given up the one before.
-    const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-    if (view == views->second.end() || view->has_ended_tasks || spec_labels(service).contains(kStoppedLabel)) continue;
     // An update never ends while its task waits for a node.
-    if (update.empty() || update == "completed" || (update == "updating" && view->running == 0))
+    if (service.update.is_done() || (service.update.state == UpdateState::kUpdating && view->running == 0))
       found.push_back(&service);
   }
   return found;

@@ -36,7 +36,7 @@ class ObservedState {
   bool has_records_in_bucket() const { return records_.is_in_bucket(); }
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
-  std::vector<const nlohmann::json*> updatable_services() const;
+  std::vector<const Service*> updatable_services() const;
   const std::map<std::string, AppRecord>& records() const { return records_.records(); }
   // Returns null if the application has no record.
   const AppRecord* record(const std::string& app) const;

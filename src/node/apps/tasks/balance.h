@@ -12,11 +12,8 @@
 
 namespace terrace::node {
 
-// The label of a service during a move, with its number of replicas before. A deploy removes it.
-inline constexpr const char* kMovingLabel = "terrace.moving";
-
 struct Imbalance {
-  const nlohmann::json* service = nullptr;
+  const Service* service = nullptr;
   std::string node;             // the id of a node that could run a task, and has none
   bool is_on_one_node = false;  // losing that one would stop the service
 };
@@ -24,12 +21,12 @@ struct Imbalance {
 // Returns an entry for each crowded service and empty node. It skips services with local volumes.
 std::vector<Imbalance> imbalances(const DockerView& docker, const VolumePolicy& policy = {});
 
-bool is_moving(const nlohmann::json& service);
+bool is_moving(const Service& service);
 // Returns the replicas of a replicated service, apart from a move.
-uint64_t chosen_replicas(const nlohmann::json& service);
+uint64_t chosen_replicas(const Service& service);
 
 // Return the spec that begins a move, and the one that ends it once that is due. `now` is wall time.
-nlohmann::json begin_move(const nlohmann::json& service);
-std::optional<nlohmann::json> end_move(const nlohmann::json& service, const nlohmann::json& tasks, Duration now);
+nlohmann::json begin_move(const Service& service);
+std::optional<nlohmann::json> end_move(const Service& service, const std::vector<SwarmTask>& tasks, Duration now);
 
 }  // namespace terrace::node

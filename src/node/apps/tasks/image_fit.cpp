@@ -8,6 +8,7 @@
 
 #include "base/json_fields.h"
 #include "node/apps/tasks/placement.h"
+#include "node/docker/fields.h"
 
 namespace terrace::node {
 
@@ -23,12 +24,12 @@ bool image_fits(const std::set<std::string>& image, const std::string& node_arch
 
 // Returns Docker's names for the architectures of the nodes that the service may run on. A node that is down or drained
 // counts, because it may come back. Managers run no tasks.
-std::set<std::string> allowed_architectures(const Json& service, const Json& nodes) {
-  const Json& constraints = list_at(object_at(object_at(service, "deploy"), "placement"), "constraints");
+std::set<std::string> allowed_architectures(const Json& service, const std::vector<SwarmNode>& nodes) {
+  const std::vector<std::string> constraints =
+      strings_at(object_at(object_at(service, "deploy"), "placement"), "constraints");
   std::set<std::string> names;
-  for (const Json& node : nodes) {
-    if (text_at(object_at(node, "Spec"), "Role") != "manager" && satisfies(node, constraints))
-      names.insert(text_at(object_at(object_at(node, "Description"), "Platform"), "Architecture"));
+  for (const SwarmNode& node : nodes) {
+    if (!node.is_promoted && satisfies(node, constraints)) names.insert(node.architecture);
   }
   return names;
 }
@@ -36,7 +37,7 @@ std::set<std::string> allowed_architectures(const Json& service, const Json& nod
 }  // namespace
 
 Status<AppProblem> check_images_fit(const Composition& composition, const ImageArchitectures& architectures,
-                                    const Json& nodes) {
+                                    const std::vector<SwarmNode>& nodes) {
   for (const auto& [name, service] : object_at(composition.document, "services").items()) {
     const auto image = architectures.find(name);
     if (image == architectures.end()) continue;
@@ -52,7 +53,8 @@ Status<AppProblem> check_images_fit(const Composition& composition, const ImageA
   return {};
 }
 
-void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures, const Json& nodes) {
+void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures,
+                       const std::vector<SwarmNode>& nodes) {
   for (const auto& [name, service] : composition.document["services"].items()) {
     const auto image = architectures.find(name);
     if (image == architectures.end()) continue;
@@ -64,7 +66,7 @@ void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& archi
 }
 
 UnfitServices services_unfit_for(Architecture next, const Composition& composition,
-                                 const ImageArchitectures& architectures, const Json& nodes) {
+                                 const ImageArchitectures& architectures, const std::vector<SwarmNode>& nodes) {
   UnfitServices found;
   for (const auto& [name, service] : object_at(composition.document, "services").items()) {
     if (allowed_architectures(service, nodes).empty()) continue;

@@ -7,6 +7,7 @@
 
 #include "base/architecture.h"
 #include "node/apps/compat/compose.h"
+#include "node/docker/docker_view.h"
 #include "records/apps.h"
 
 namespace terrace::node {
@@ -15,9 +16,10 @@ namespace terrace::node {
 
 // Fails if a service's constraints allow some nodes, and its image fits none of them.
 Status<AppProblem> check_images_fit(const Composition& composition, const ImageArchitectures& architectures,
-                                    const nlohmann::json& nodes);
+                                    const std::vector<SwarmNode>& nodes);
 // Adds constraints that keep each service off the nodes that its image does not fit.
-void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures, const nlohmann::json& nodes);
+void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures,
+                       const std::vector<SwarmNode>& nodes);
 
 // The services that may run on some nodes, and whose images are not known to fit another architecture.
 struct UnfitServices {
@@ -25,6 +27,6 @@ struct UnfitServices {
   std::vector<std::string> unknown;
 };
 UnfitServices services_unfit_for(Architecture next, const Composition& composition,
-                                 const ImageArchitectures& architectures, const nlohmann::json& nodes);
+                                 const ImageArchitectures& architectures, const std::vector<SwarmNode>& nodes);
 
 }  // namespace terrace::node

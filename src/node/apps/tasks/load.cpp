@@ -6,11 +6,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/slots.h"
 
 namespace terrace::node {
@@ -29,23 +26,21 @@ bool is_close(const Space& reported, const Space& measured) {
 }
 
 // A run's service is no part of its stack, and is named APP_run_ID.
-std::string app_of_service(const nlohmann::json& service) {
-  const std::string stack = text_at(spec_labels(service), kStackLabel);
-  const std::string name = text_at(object_at(service, "Spec"), "Name");
-  return stack.empty() ? name.substr(0, name.find('_')) : stack;
+std::string app_of_service(const Service& service) {
+  return service.app.empty() ? service.full_name.substr(0, service.full_name.find('_')) : service.app;
 }
 
-TaskUsage usage_of_task(const nlohmann::json& service, const Slot& slot, const nlohmann::json& task) {
+TaskUsage usage_of_task(const Service& service, const Slot& slot, const SwarmTask& task) {
   TaskUsage usage;
   usage.app = app_of_service(service);
-  usage.task = text_at(object_at(service, "Spec"), "Name");
+  usage.task = service.full_name;
   if (usage.task.starts_with(usage.app + "_")) usage.task.erase(0, usage.app.size() + 1);
-  if (const uint64_t number = number_at(task, "Slot"); number != 0) usage.task += fmt::format(".{}", number);
-  usage.state = should_run(task) ? task_state(task) : "stopping";
-  usage.since = whole_seconds(aws::timestamp_at(object_at(task, "Status"), "Timestamp"));
+  if (task.slot != 0) usage.task += fmt::format(".{}", task.slot);
+  usage.state = task.should_run() ? state_word(task.state) : "stopping";
+  usage.since = whole_seconds(task.status_time);
   usage.restarts = static_cast<uint64_t>(
-      std::ranges::count_if(slot.all, [](const nlohmann::json* each) { return task_state(*each) == "failed"; }));
-  usage.memory_limit = number_at(object_at(object_at(object_at(task, "Spec"), "Resources"), "Limits"), "MemoryBytes");
+      std::ranges::count_if(slot.all, [](const SwarmTask* each) { return each->state == TaskState::kFailed; }));
+  usage.memory_limit = task.spec.memory_limit;
   return usage;
 }
 
@@ -94,23 +89,23 @@ bool is_close(const NodeLoad& reported, const NodeLoad& measured) {
 Usage usage_of(const DockerView& docker, const WorkerReports& reports) {
   Usage usage;
   std::map<std::string, const WorkerReport*> current;  // by node
-  for (const nlohmann::json& node : docker.nodes) {
-    const std::string instance = instance_of_node(node);
+  for (const SwarmNode& node : docker.nodes) {
+    const std::string& instance = node.instance;
     if (instance.empty()) continue;
-    usage.nodes.push_back({instance, text_at(spec_labels(node), "role"), is_up(node)});
-    if (!is_up(node) || !reports.contains(instance)) continue;
-    current[text_at(node, "ID")] = &reports.at(instance);
+    usage.nodes.push_back({instance, node.role, node.is_up()});
+    if (!node.is_up() || !reports.contains(instance)) continue;
+    current[node.id] = &reports.at(instance);
     usage.nodes.back().load = reports.at(instance).node;
   }
   const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
   std::map<std::string, TaskList> by_service;
-  for (const nlohmann::json& task : docker.tasks) by_service[text_at(task, "ServiceID")].push_back(&task);
-  for (const nlohmann::json& service : docker.services) {
-    for (const Slot& slot : slots_of(newest_first(by_service[text_at(service, "ID")]), is_global(service))) {
-      for (const nlohmann::json* task : slot.all) {
-        const std::string node = text_at(*task, "NodeID"), id = text_at(*task, "ID");
-        const bool is_stopping = task_state(*task) == "running" && current.contains(node);
-        if (!is_stopping && !should_run(*task)) continue;
+  for (const SwarmTask& task : docker.tasks) by_service[task.service_id].push_back(&task);
+  for (const Service& service : docker.services) {
+    for (const Slot& slot : slots_of(newest_first(by_service[service.id]), service.is_global())) {
+      for (const SwarmTask* task : slot.all) {
+        const std::string node = task->node_id, id = task->id;
+        const bool is_stopping = task->state == TaskState::kRunning && current.contains(node);
+        if (!is_stopping && !task->should_run()) continue;
         TaskUsage& added = usage.tasks.emplace_back(usage_of_task(service, slot, *task));
         if (instances.contains(node)) added.instance = instances.at(node);
         if (current.contains(node) && current.at(node)->tasks.contains(id)) added.load = current.at(node)->tasks.at(id);

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
-
 namespace terrace::node {
 
 bool ProxyStates::may_miss(const std::vector<ServiceView>& services) const {
@@ -14,11 +11,11 @@ bool ProxyStates::may_miss(const std::vector<ServiceView>& services) const {
   });
 }
 
-ProxyStates proxy_states(const nlohmann::json& nodes, const WorkerReports& reports, const std::string& routes) {
+ProxyStates proxy_states(const std::vector<SwarmNode>& nodes, const WorkerReports& reports, const std::string& routes) {
   ProxyStates states;
-  for (const nlohmann::json& node : nodes) {
-    if (!is_schedulable(node) || text_at(spec_labels(node), "role") != "worker") continue;
-    const std::string instance = instance_of_node(node);
+  for (const SwarmNode& node : nodes) {
+    if (!node.is_schedulable() || node.role != "worker") continue;
+    const std::string& instance = node.instance;
     const auto report = reports.find(instance);
     if (report != reports.end()) states.unserved.insert(report->second.unserved.begin(), report->second.unserved.end());
     const std::optional<std::string> loaded = report == reports.end() ? std::nullopt : report->second.routes;

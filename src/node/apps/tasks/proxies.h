@@ -21,6 +21,6 @@ struct ProxyStates {
 };
 
 // `routes` is the routes_id() of those that were announced last.
-ProxyStates proxy_states(const nlohmann::json& nodes, const WorkerReports& reports, const std::string& routes);
+ProxyStates proxy_states(const std::vector<SwarmNode>& nodes, const WorkerReports& reports, const std::string& routes);
 
 }  // namespace terrace::node

@@ -15,10 +15,10 @@
 namespace terrace::node {
 
 // Returns the routes of Docker's services. If two applications have a host, the one with the older service keeps it.
-Routes routes_of(const nlohmann::json& services);
+Routes routes_of(const std::vector<Service>& services);
 
 // Returns whether a forced update of a service in Docker starts new tasks first, and leaves no data behind.
-bool restarts_unnoticed(const nlohmann::json& service);
+bool restarts_unnoticed(const Service& service);
 
 bool has_public_services(const Composition& composition);
 
@@ -35,8 +35,8 @@ Status<AppProblem> check_hosts_are_free(const std::string& app, const Compositio
 // A drain stops tasks at once. So a leaving node that has all tasks of a public service is only paused, until a forced
 // update has started one of them elsewhere.
 struct HandoverStep {
-  std::set<std::string> paused;       // ids of the leaving nodes that must not be drained yet
-  std::vector<nlohmann::json> moved;  // the services that need a forced update now
+  std::set<std::string> paused;  // ids of the leaving nodes that must not be drained yet
+  std::vector<Service> moved;    // the services that need a forced update now
 };
 // `leaving` has the ids of the nodes that are leaving and not drained. `now` is wall time.
 HandoverStep next_handover_step(const DockerView& docker, const std::set<std::string>& leaving, Duration now);

@@ -1,11 +1,9 @@
 #include "node/apps/tasks/service_update.h"
 
-#include "node/apps/tasks/tasks.h"
-
 namespace terrace::node {
 
-Task<Status<>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec) {
-  const std::string path = update_path(service);
+Task<Status<>> update_service(DockerEngine& docker, const Service& service, nlohmann::json spec) {
+  const std::string path = service.update_path();
   const DockerEngine::Response updated = co_await docker.post(path, std::move(spec));
   if (!updated.ok()) co_return Failure{updated.error().message};
   co_return Status<>();

@@ -3,11 +3,12 @@
 
 #include <string>
 
+#include "node/docker/service.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
 
 // Fails if the service has changed since it was read. `service` is read only before the request.
-Task<Status<>> update_service(DockerEngine& docker, const nlohmann::json& service, nlohmann::json spec);
+Task<Status<>> update_service(DockerEngine& docker, const Service& service, nlohmann::json spec);
 
 }  // namespace terrace::node

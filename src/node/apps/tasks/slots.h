@@ -4,26 +4,23 @@
 
 #include <vector>
 
-#include <nlohmann/json.hpp>
+#include "node/docker/docker_view.h"
 
 namespace terrace::node {
 
-using TaskList = std::vector<const nlohmann::json*>;
+using TaskList = std::vector<const SwarmTask*>;
 
 struct Slot {
   // The newest task that runs, or else the newest that should run, or else the newest.
-  const nlohmann::json* task = nullptr;
+  const SwarmTask* task = nullptr;
   TaskList newer;  // attempts to replace that task
   TaskList all;
 };
-
-// Returns whether the task runs, and is not being stopped.
-bool is_running(const nlohmann::json& task);
 
 TaskList newest_first(const TaskList& tasks);
 std::vector<Slot> slots_of(const TaskList& tasks, bool is_global);
 
 // Returns whether the service's update is paused, only because Docker has itself stopped a new task.
-bool is_interrupted(const nlohmann::json& service, const TaskList& tasks);
+bool is_interrupted(const Service& service, const TaskList& tasks);
 
 }  // namespace terrace::node

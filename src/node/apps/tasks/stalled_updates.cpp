@@ -2,12 +2,9 @@
 
 #include <algorithm>
 
-#include "aws/timestamp.h"
-#include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/service_update.h"
 #include "node/apps/tasks/slots.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -15,53 +12,49 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kNudgesLabel = "terrace.nudges";  // Docker ignores an update to the spec that it is working on
 constexpr Duration kStallTime = std::chrono::seconds(30);
 
 // With start-first, a pending task next to a running one is normal, and the nudge would stop the running one.
-bool needs_nudge(const Json& service, const TaskList& tasks, Duration now) {
-  const bool stops_first = text_at(object_at(object_at(service, "Spec"), "UpdateConfig"), "Order") == "stop-first";
+bool needs_nudge(const Service& service, const TaskList& tasks, Duration now) {
+  const bool stops_first = service.update.order == UpdateOrder::kStopFirst;
   const auto is_calm = [](const Slot& slot) {
-    return std::ranges::none_of(slot.newer, [](const Json* task) { return should_run(*task); });
+    return std::ranges::none_of(slot.newer, [](const SwarmTask* task) { return task->should_run(); });
   };
   if (is_interrupted(service, tasks))
-    return stops_first || std::ranges::all_of(slots_of(tasks, is_global(service)), is_calm);
+    return stops_first || std::ranges::all_of(slots_of(tasks, service.is_global()), is_calm);
 
   TaskList live = tasks;  // the tasks of jobs have another desired state
-  std::erase_if(live, [](const Json* task) { return text_at(*task, "DesiredState") != "running"; });
-  const std::vector<Slot> slots = slots_of(live, is_global(service));
-  const auto waits = [&](const Json* task) {
-    return task_state(*task) == "pending" && now - aws::timestamp_at(*task, "CreatedAt") >= kStallTime;
+  std::erase_if(live, [](const SwarmTask* task) { return task->desired != TaskState::kRunning; });
+  const std::vector<Slot> slots = slots_of(live, service.is_global());
+  const auto waits = [&](const SwarmTask* task) {
+    return task->state == TaskState::kPending && now - task->created >= kStallTime;
   };
   const auto is_stalled = [&](const Slot& slot) {
-    return is_running(*slot.task) && std::ranges::any_of(slot.all, waits);
+    return slot.task->is_running() && std::ranges::any_of(slot.all, waits);
   };
-  const std::string update = text_at(object_at(service, "UpdateStatus"), "State");
-  return stops_first && (update.empty() || update == "updating" || update == "completed") &&
-         now - aws::timestamp_at(service, "UpdatedAt") >= kStallTime && std::ranges::any_of(slots, is_stalled);
+  return stops_first && (service.update.is_done() || service.update.state == UpdateState::kUpdating) &&
+         now - service.updated >= kStallTime && std::ranges::any_of(slots, is_stalled);
 }
 
 }  // namespace
 
-std::optional<Json> nudged_service(const DockerView& docker, Duration now) {
+std::optional<Service> nudged_service(const DockerView& docker, Duration now) {
   std::map<std::string, TaskList> tasks;  // by service
-  for (const Json& task : docker.tasks) tasks[text_at(task, "ServiceID")].push_back(&task);
-  for (const Json& service : docker.services) {
-    if (!spec_labels(service).contains(kDeployLabel) || !needs_nudge(service, tasks[text_at(service, "ID")], now))
-      continue;
-    Json nudged = service;
-    nudged["Spec"]["Labels"][kNudgesLabel] = std::to_string(number_at(spec_labels(service), kNudgesLabel) + 1);
+  for (const SwarmTask& task : docker.tasks) tasks[task.service_id].push_back(&task);
+  for (const Service& service : docker.services) {
+    if (!service.labels.contains(kDeployLabel) || !needs_nudge(service, tasks[service.id], now)) continue;
+    Service nudged = service;
+    nudged.spec["Labels"][kNudgesLabel] = std::to_string(label_number(service.labels, kNudgesLabel) + 1);
     return nudged;
   }
   return std::nullopt;
 }
 
 Task<Status<>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now, Log& log) {
-  const std::optional<Json> service = nudged_service(docker, now);
+  const std::optional<Service> service = nudged_service(docker, now);
   if (!service) co_return Status<>();
-  Json spec = object_at(*service, "Spec");
-  log.write(LogLevel::kInfo,
-            text_at(spec, "Name") + " is updated again, because Docker has left its update unfinished");
+  Json spec = service->spec;
+  log.write(LogLevel::kInfo, service->full_name + " is updated again, because Docker has left its update unfinished");
   co_return co_await update_service(engine, *service, std::move(spec));
 }
 

@@ -13,7 +13,7 @@
 namespace terrace::node {
 
 // Returns a service with such an update, and with a new label in its spec. `now` is wall time.
-std::optional<nlohmann::json> nudged_service(const DockerView& docker, Duration now);
+std::optional<Service> nudged_service(const DockerView& docker, Duration now);
 
 Task<Status<>> repair_stalled_updates(DockerEngine& engine, const DockerView& docker, Duration now, Log& log);
 

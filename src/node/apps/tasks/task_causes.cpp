@@ -5,7 +5,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
-#include "node/apps/tasks/placement.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -37,21 +37,21 @@ bool has_ended_with_node(const Json& container, Duration booted) {
 void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now) {
   std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
   std::map<std::string, std::string> registry_errors;  // by service
-  for (const Json& service : docker.services)
-    registry_errors[text_at(service, "ID")] = text_at(spec_labels(service), kRegistryErrorLabel);
-  for (Json& task : docker.tasks) {
-    const std::string service = text_at(task, "ServiceID");
-    const std::string error = text_at(object_at(task, "Status"), "Err");
+  for (const Service& service : docker.services)
+    registry_errors[service.id] = label_text(service.labels, kRegistryErrorLabel);
+  for (SwarmTask& task : docker.tasks) {
+    const std::string& service = task.service_id;
+    const std::string error = task.error;
     if (error.starts_with("No such image") && !registry_errors[service].empty())
-      task["Status"]["Err"] = with_registry_error(error, registry_errors[service]);
-    const auto report = reports.find(instances[text_at(task, "NodeID")]);
-    if (report == reports.end() || !has_exited(task)) continue;
-    const auto exit = report->second.exits.find(text_at(task, "ID"));
+      task.error = with_registry_error(error, registry_errors[service]);
+    const auto report = reports.find(instances[task.node_id]);
+    if (report == reports.end() || !task.has_exited()) continue;
+    const auto exit = report->second.exits.find(task.id);
     if (exit == report->second.exits.end()) {
-      const Duration age = now - aws::timestamp_at(task["Status"], "Timestamp");
-      if (std::chrono::abs(age) < kCauseTimeout) docker.awaiting_causes.insert(text_at(task, "ID"));
+      const Duration age = now - task.status_time;
+      if (std::chrono::abs(age) < kCauseTimeout) docker.awaiting_causes.insert(task.id);
     } else if (!exit->second.empty()) {
-      task["Status"]["Err"] = exit->second;
+      task.error = exit->second;
     }
   }
 }

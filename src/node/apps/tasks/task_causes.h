@@ -6,9 +6,6 @@
 
 namespace terrace::node {
 
-// The label of a service with what its registry said in place of serving its image.
-inline constexpr const char* kRegistryErrorLabel = "terrace.registry-error";
-
 // The beginning of Docker's error for a container that it has created, and could not start.
 inline constexpr const char* kStartError = "starting container failed";
 // What a node reports of a container for which has_ended_with_node() holds.

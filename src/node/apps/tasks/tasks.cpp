@@ -9,25 +9,20 @@
 
 #include "aws/timestamp.h"
 #include "base/duration.h"
-#include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
 #include "compose/labels.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/slots.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
 namespace {
-
-using Json = nlohmann::json;
-using aws::timestamp_at;
 
 constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
 constexpr Duration kWatch = std::chrono::minutes(5);
@@ -37,115 +32,91 @@ constexpr size_t kMaxErrors = 5;
 constexpr size_t kEndsOfCrashLoop = 3;
 constexpr Duration kShortestWork = std::chrono::seconds(10);  // of a task that completes, with Docker's restart delay
 
-std::string ports_text(const Json& port) {
-  const std::string at = fmt::format("{}/{}", number_at(port, "TargetPort"), text_at(port, "Protocol"));
-  const uint64_t published = number_at(port, "PublishedPort");
+std::string ports_text(const ServicePort& port) {
+  const std::string at = fmt::format("{}/{}", port.target, port.protocol);
+  const uint64_t published = port.published;
   return published == 0 ? at : fmt::format("{} -> {}", published, at);
 }
 
 // Returns Docker's reason why a task is not running, if any. During an update a task may briefly be pending until its
 // predecessor stops, which is no error.
-std::string task_error(const Json& task, Duration now) {
-  const Json& status = object_at(task, "Status");
-  const std::string state = text_at(status, "State");
-  const std::string error = text_at(status, "Err");
-  if (state == "pending" && now - timestamp_at(task, "CreatedAt") < kSchedulingGracePeriod) return {};
-  if (!error.empty()) return error;
-  const uint64_t code = number_at(object_at(status, "ContainerStatus"), "ExitCode");
-  return state == "failed" ? fmt::format("exit code {}", code) : std::string();
+std::string task_error(const SwarmTask& task, Duration now) {
+  if (task.state == TaskState::kPending && now - task.created < kSchedulingGracePeriod) return {};
+  if (!task.error.empty()) return task.error;
+  return task.state == TaskState::kFailed ? fmt::format("exit code {}", task.exit_code) : std::string();
 }
 
 // Returns whether a task runs its service's current program. Docker formats the other fields of the two differently.
-bool is_of(const Json& task, const Json& service_spec) {
-  const Json& mine = object_at(object_at(task, "Spec"), "ContainerSpec");
-  const Json& desired = object_at(service_spec, "ContainerSpec");
-  return mine.empty() ||
-         (text_at(mine, "Image") == text_at(desired, "Image") &&
-          list_at(mine, "Command") == list_at(desired, "Command") &&
-          list_at(mine, "Args") == list_at(desired, "Args") && list_at(mine, "Env") == list_at(desired, "Env"));
+bool is_of(const SwarmTask& task, const TaskSpec& desired) {
+  const TaskSpec& mine = task.spec;
+  return !mine.has_container || (mine.image == desired.image && mine.command == desired.command &&
+                                 mine.arguments == desired.arguments && mine.environment == desired.environment);
 }
 
 // Docker's lists, indexed once for all services.
 struct TaskIndex {
   explicit TaskIndex(const DockerView& docker) : awaiting_causes(docker.awaiting_causes) {
-    for (const Json& task : docker.tasks) by_service[text_at(task, "ServiceID")].push_back(&task);
-    for (const Json& node : docker.nodes) {
-      const std::string instance = instance_of_node(node);
-      node_names[text_at(node, "ID")] =
-          instance.empty() ? text_at(object_at(node, "Description"), "Hostname") : instance;
-    }
+    for (const SwarmTask& task : docker.tasks) by_service[task.service_id].push_back(&task);
+    for (const SwarmNode& node : docker.nodes) node_names[node.id] = node.display_name();
   }
   const std::set<std::string>& awaiting_causes;
   std::map<std::string, TaskList> by_service;
   std::map<std::string, std::string> node_names;  // by id
 };
 
-Duration status_time(const Json& task) {
-  return timestamp_at(object_at(task, "Status"), "Timestamp");
-}
-
-bool is_job(const Json& service) {
-  const Json& mode = object_at(object_at(service, "Spec"), "Mode");
-  return mode.contains("ReplicatedJob") || mode.contains("GlobalJob");
-}
-
 // Returns whether a task's end counts towards a crash loop. A node's trouble says nothing about the program: a power
 // cut never counts, and a failed start, as on a full disk, only while the replica does not run.
-bool has_ended_by_itself(const Json& task, const Slot& slot) {
-  const std::string error = text_at(object_at(task, "Status"), "Err");
-  if (task_state(task) == "rejected" || error.starts_with(kStartError)) return !is_running(*slot.task);
-  return has_exited(task) && error != kEndedWithNode;
+bool has_ended_by_itself(const SwarmTask& task, const Slot& slot) {
+  const std::string& error = task.error;
+  if (task.state == TaskState::kRejected || error.starts_with(kStartError)) return !slot.task->is_running();
+  return task.has_exited() && error != kEndedWithNode;
 }
 
 // The tasks of one service, the newest first.
 class Tasks {
  public:
-  Tasks(const Json& service, const TaskIndex& index, Duration now)
+  Tasks(const Service& service, const TaskIndex& index, Duration now)
       : service_(service), now_(now), nodes_(index.node_names), awaiting_causes_(index.awaiting_causes) {
-    const auto found = index.by_service.find(text_at(service, "ID"));
+    const auto found = index.by_service.find(service.id);
     if (found != index.by_service.end()) tasks_ = newest_first(found->second);
     // Each update of a job is a new iteration.
-    const uint64_t iteration = number_at(object_at(object_at(service, "JobStatus"), "JobIteration"), "Index");
-    std::erase_if(tasks_,
-                  [&](const Json* task) { return number_at(object_at(*task, "JobIteration"), "Index") != iteration; });
-    slots_ = slots_of(tasks_, is_global(service));
+    std::erase_if(tasks_, [&](const SwarmTask* task) { return task->job_iteration != service.job_iteration; });
+    slots_ = slots_of(tasks_, service.is_global());
   }
 
   const TaskList& all() const { return tasks_; }
   const std::vector<Slot>& slots() const { return slots_; }
 
   bool awaits_cause() const {
-    return std::ranges::any_of(tasks_,
-                               [&](const Json* task) { return awaiting_causes_.contains(text_at(*task, "ID")); });
+    return std::ranges::any_of(tasks_, [&](const SwarmTask* task) { return awaiting_causes_.contains(task->id); });
   }
 
   uint64_t failures() const {
     return static_cast<uint64_t>(
-        std::ranges::count_if(tasks_, [](const Json* task) { return task_state(*task) == "failed"; }));
+        std::ranges::count_if(tasks_, [](const SwarmTask* task) { return task->state == TaskState::kFailed; }));
   }
 
   // Returns whether the service's last update, or Docker's rollback of it, has created the task.
-  bool is_of_update(const Json& task) const {
-    const Json& update = object_at(service_, "UpdateStatus");
-    return update.contains("StartedAt") && timestamp_at(task, "CreatedAt") >= timestamp_at(update, "StartedAt");
+  bool is_of_update(const SwarmTask& task) const {
+    return service_.update.started && task.created >= *service_.update.started;
   }
 
   std::vector<std::string> errors(const std::string& service) const {
     std::vector<std::string> found;
-    for (const Json* each : tasks_) {
+    for (const SwarmTask* each : tasks_) {
       const std::string error = error_of(*each);
       if (error.empty() || found.size() == kMaxErrors) continue;
-      const uint64_t slot = number_at(*each, "Slot");
-      const auto node = nodes_.find(text_at(*each, "NodeID"));
+      const uint64_t slot = each->slot;
+      const auto node = nodes_.find(each->node_id);
       found.push_back(fmt::format("{}{}{}, {}: {}", service, slot == 0 ? "" : fmt::format(".{}", slot),
                                   node == nodes_.end() ? "" : " on " + node->second,
-                                  aws::iso8601(status_time(*each)).substr(0, 19) + "Z", error));
+                                  aws::iso8601(each->status_time).substr(0, 19) + "Z", error));
     }
     return found;
   }
 
   std::string newest_error() const {
-    for (const Json* each : tasks_) {
+    for (const SwarmTask* each : tasks_) {
       std::string error = is_current(*each) ? error_of(*each) : "";
       if (!error.empty()) return error;
     }
@@ -154,11 +125,10 @@ class Tasks {
 
   // Returns the name of the newest task that has exited, or an empty string.
   std::string newest_exited() const {
-    for (const Json* each : tasks_) {
-      if (!has_exited(*each) || !is_current(*each)) continue;
-      const uint64_t slot = number_at(*each, "Slot");
-      return fmt::format("{}.{}.{}", name_in_stack(service_),
-                         slot == 0 ? text_at(*each, "NodeID") : std::to_string(slot), text_at(*each, "ID"));
+    for (const SwarmTask* each : tasks_) {
+      if (!each->has_exited() || !is_current(*each)) continue;
+      const uint64_t slot = each->slot;
+      return fmt::format("{}.{}.{}", service_.name, slot == 0 ? each->node_id : std::to_string(slot), each->id);
     }
     return {};
   }
@@ -167,10 +137,10 @@ class Tasks {
     std::optional<CrashLoop> latest;
     for (const Slot& slot : slots_) {
       TaskList crashed = slot.all;
-      std::erase_if(crashed, [&](const Json* task) { return !is_current(*task) || !has_crashed(*task, slot); });
+      std::erase_if(crashed, [&](const SwarmTask* task) { return !is_current(*task) || !has_crashed(*task, slot); });
       if (crashed.size() < kEndsOfCrashLoop) continue;
-      const CrashLoop loop{status_time(*crashed[kEndsOfCrashLoop - 1]), status_time(*crashed[0]),
-                           has_exited(*crashed[0])};
+      const CrashLoop loop{crashed[kEndsOfCrashLoop - 1]->status_time, crashed[0]->status_time,
+                           crashed[0]->has_exited()};
       if (!latest || loop.first > latest->first) latest = loop;
     }
     return latest;
@@ -178,26 +148,22 @@ class Tasks {
 
  private:
   // A program may exit with 0 after some work, to be started again.
-  bool has_crashed(const Json& task, const Slot& slot) const {
+  bool has_crashed(const SwarmTask& task, const Slot& slot) const {
     return has_ended_by_itself(task, slot) && !error_of(task).empty();
   }
-  bool has_completed_at_once(const Json& task) const {
-    const Json& spec = object_at(service_, "Spec");
-    const std::string restart = text_at(object_at(object_at(spec, "TaskTemplate"), "RestartPolicy"), "Condition");
-    return task_state(task) == "complete" && restart != "none" && restart != "on-failure" && !is_job(service_) &&
-           status_time(task) - timestamp_at(task, "CreatedAt") < kShortestWork;
+  bool has_completed_at_once(const SwarmTask& task) const {
+    return task.state == TaskState::kComplete && service_.task.restart == RestartCondition::kAny &&
+           !service_.is_job() && task.status_time - task.created < kShortestWork;
   }
   // The tasks of earlier versions stay in Docker's history.
-  bool is_current(const Json& task) const {
-    return is_of(task, object_at(object_at(service_, "Spec"), "TaskTemplate")) || is_of_update(task);
-  }
-  std::string error_of(const Json& task) const {
-    if (awaiting_causes_.contains(text_at(task, "ID"))) return {};
+  bool is_current(const SwarmTask& task) const { return is_of(task, service_.task) || is_of_update(task); }
+  std::string error_of(const SwarmTask& task) const {
+    if (awaiting_causes_.contains(task.id)) return {};
     const std::string error = explain_lock(service_, task_error(task, now_));
     return error.empty() && has_completed_at_once(task) ? "it ended at once, with exit code 0" : error;
   }
 
-  const Json& service_;
+  const Service& service_;
   Duration now_;
   TaskList tasks_;
   std::vector<Slot> slots_;
@@ -215,61 +181,59 @@ struct TaskCounts {
 };
 
 TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
-  const auto is_starting = [](const Json* task) { return should_run(*task); };
-  const auto has_ended = [&](const Json* task) {
-    return tasks.is_of_update(*task) && (has_exited(*task) || task_state(*task) == "rejected");
+  const auto is_starting = [](const SwarmTask* task) { return task->should_run(); };
+  const auto has_ended = [&](const SwarmTask* task) {
+    return tasks.is_of_update(*task) && (task->has_exited() || task->state == TaskState::kRejected);
   };
   TaskCounts counts;
   for (const Slot& slot : tasks.slots()) {
-    const Json& task = *slot.task;
-    const std::string state = task_state(task);
-    if (should_run(task)) {
+    const SwarmTask& task = *slot.task;
+    const TaskState state = task.state;
+    if (task.should_run()) {
       ++counts.live;
-      const bool is_steady = is_running(task) && status_time(task) <= running_since;
-      const bool is_outdated = is_running(task) && std::ranges::any_of(slot.newer, has_ended);
-      const auto ends = std::ranges::count_if(
-          slot.all, [&](const Json* each) { return tasks.is_of_update(*each) && has_ended_by_itself(*each, slot); });
+      const bool is_steady = task.is_running() && task.status_time <= running_since;
+      const bool is_outdated = task.is_running() && std::ranges::any_of(slot.newer, has_ended);
+      const auto ends = std::ranges::count_if(slot.all, [&](const SwarmTask* each) {
+        return tasks.is_of_update(*each) && has_ended_by_itself(*each, slot);
+      });
       const bool is_looping = !is_steady && std::cmp_greater_equal(ends, kEndsOfCrashLoop);
       counts.steady += is_steady && std::ranges::none_of(slot.newer, is_starting) ? 1 : 0;
       counts.broken += is_outdated || is_looping ? 1 : 0;
       continue;
     }
-    counts.done += state == "complete" ? 1 : 0;
-    counts.failed += text_at(task, "DesiredState") == "shutdown" && (state == "failed" || state == "rejected") ? 1 : 0;
+    counts.done += state == TaskState::kComplete ? 1 : 0;
+    counts.failed +=
+        task.desired == TaskState::kShutdown && (state == TaskState::kFailed || state == TaskState::kRejected) ? 1 : 0;
   }
   return counts;
 }
 
-void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Duration now) {
-  const Json& spec = object_at(service, "Spec");
-  const Json& update = object_at(service, "UpdateStatus");
-  const Json& policy = object_at(object_at(spec, "TaskTemplate"), "RestartPolicy");
-  const std::string state = is_interrupted(service, tasks.all()) ? "updating" : text_at(update, "State");
-  const std::string restart = text_at(policy, "Condition");
-  const uint64_t monitored = number_at(object_at(spec, "UpdateConfig"), "Monitor");
-  const Duration monitor =
-      monitored == 0 ? kMonitor : std::chrono::duration_cast<Duration>(std::chrono::nanoseconds(monitored));
-  const bool is_job = node::is_job(service);
+void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Duration now) {
+  const UpdateState state = is_interrupted(service, tasks.all()) ? UpdateState::kUpdating : service.update.state;
+  const RestartCondition restart = service.task.restart;
+  const Duration monitor = service.update.monitor == Duration{0} ? kMonitor : service.update.monitor;
+  const bool is_job = service.is_job();
   TaskCounts counts = count_tasks(tasks, now - monitor);
-  if (!is_job && restart != "none" && restart != "on-failure") counts.done = 0;
+  if (!is_job && restart == RestartCondition::kAny) counts.done = 0;
   // Docker may start a job's failed task again in spite of its policy.
-  if (is_job && counts.done < view.desired && tasks.failures() > number_at(policy, "MaxAttempts") * view.desired)
+  if (is_job && counts.done < view.desired && tasks.failures() > service.task.max_attempts * view.desired)
     ++counts.failed;
-  view.has_ended_tasks = is_job || counts.done > 0 || (restart == "none" && counts.live < view.desired);
+  view.has_ended_tasks =
+      is_job || counts.done > 0 || (restart == RestartCondition::kNone && counts.live < view.desired);
   const std::string error = tasks.newest_error();
   // Docker starts an update shortly after accepting it.
-  const Duration age = now - timestamp_at(service, "UpdatedAt");
-  const bool is_settled = state != "updating" && age >= monitor;
+  const Duration age = now - service.updated;
+  const bool is_settled = state != UpdateState::kUpdating && age >= monitor;
   const auto fail = [&](const std::string& otherwise) {
     view.phase = ServicePhase::kFailed;
     view.why = error.empty() ? otherwise : error;
   };
-  if (state == "paused" || state.starts_with("rollback")) return fail(text_at(update, "Message"));
+  if (state == UpdateState::kPaused || state == UpdateState::kRollback) return fail(service.update.message);
   // With failure_action: continue, Docker calls such an update completed.
   if (is_settled && counts.broken > 0) return fail("its new task ended");
-  if (is_settled && counts.failed > 0 && (restart == "none" || number_at(policy, "MaxAttempts") > 0))
+  if (is_settled && counts.failed > 0 && (restart == RestartCondition::kNone || service.task.max_attempts > 0))
     return fail("its task failed");
-  if (restart == "none" && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
+  if (restart == RestartCondition::kNone && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
       counts.live + counts.done < view.desired)
     return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
   if (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired) {
@@ -281,45 +245,44 @@ void set_phase(ServiceView& view, const Json& service, const Tasks& tasks, Durat
   }
 }
 
-ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
-  const Json& spec = object_at(service, "Spec");
-  const Json& labels = object_at(spec, "Labels");
-  const Json& mode = object_at(spec, "Mode");
+ServiceView view_of(const Service& service, const TaskIndex& index, Duration now) {
+  const Labels& labels = service.labels;
   const Tasks tasks(service, index, now);
   ServiceView view;
-  view.name = name_in_stack(service);
-  const std::string image = image_of(service);
+  view.name = service.name;
+  const std::string& image = service.task.image;
   const size_t at = std::min(image.find('@'), image.size());
   view.image = image.substr(0, at);
   view.digest = image.substr(std::min(at + 1, image.size()));
-  for (const Json& port : list_at(object_at(spec, "EndpointSpec"), "Ports")) {
+  for (const ServicePort& port : service.ports) {
     if (!is_lock(service, port)) view.ports.push_back(ports_text(port));
   }
-  const std::string redirects = labels.contains(compose::kHttpsLabel) ? text_at(labels, compose::kRedirectLabel) : "";
-  for (const std::string& entry : split(text_at(labels, compose::kHttpsLabel) + "," + redirects, ',')) {
+  const std::string redirects =
+      labels.contains(compose::kHttpsLabel) ? label_text(labels, compose::kRedirectLabel) : "";
+  for (const std::string& entry : split(label_text(labels, compose::kHttpsLabel) + "," + redirects, ',')) {
     if (!entry.empty()) view.hosts.push_back(entry.substr(0, entry.find(':')));
   }
-  view.version = text_at(labels, kVersionLabel);
-  view.deploy = text_at(labels, kDeployLabel);
-  view.alarm = text_at(labels, compose::kAlarmLabel);
-  const Result<Duration> watch = parse_duration(text_at(labels, compose::kWatchLabel));
+  view.version = label_text(labels, kVersionLabel);
+  view.deploy = label_text(labels, kDeployLabel);
+  view.alarm = label_text(labels, compose::kAlarmLabel);
+  const Result<Duration> watch = parse_duration(label_text(labels, compose::kWatchLabel));
   if (!view.alarm.empty()) view.watch = watch.ok() ? *watch : kWatch;
-  view.schedule = text_at(labels, compose::kScheduleLabel);
-  const Result<Duration> timeout = parse_duration(text_at(labels, compose::kTimeoutLabel));
+  view.schedule = label_text(labels, compose::kScheduleLabel);
+  const Result<Duration> timeout = parse_duration(label_text(labels, compose::kTimeoutLabel));
   view.timeout = timeout.ok() ? *timeout : kRunTimeout;
-  view.is_global = is_global(service);
-  view.has_volumes = !data_mounts(object_at(spec, "TaskTemplate")).empty();
-  view.desired = chosen_replicas(service) + number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions");
+  view.is_global = service.is_global();
+  view.has_volumes = !service.task.volumes.empty();
+  view.desired = chosen_replicas(service) + service.completions;
   for (const Slot& slot : tasks.slots()) {
-    const Json* each = slot.task;
-    const auto node = index.node_names.find(text_at(*each, "NodeID"));
-    const std::string container = text_at(object_at(object_at(*each, "Status"), "ContainerStatus"), "ContainerID");
-    if (is_running(*each) && node != index.node_names.end() && !container.empty())
+    const SwarmTask* each = slot.task;
+    const auto node = index.node_names.find(each->node_id);
+    const std::string& container = each->container_id;
+    if (each->is_running() && node != index.node_names.end() && !container.empty())
       view.containers.emplace(node->second, container.substr(0, kShortIdLength));
-    view.running += is_running(*each) ? 1 : 0;
-    if (is_running(*each)) view.started = std::max(view.started, status_time(*each));
-    const bool counts = should_run(*each) || task_state(*each) == "complete" ||
-                        (mode.contains("GlobalJob") && task_state(*each) == "failed");
+    view.running += each->is_running() ? 1 : 0;
+    if (each->is_running()) view.started = std::max(view.started, each->status_time);
+    const bool counts = each->should_run() || each->state == TaskState::kComplete ||
+                        (service.mode == ServiceMode::kGlobalJob && each->state == TaskState::kFailed);
     if (view.is_global && counts) ++view.desired;
   }
   if (view.is_global) view.desired = std::max<uint64_t>(view.desired, 1);
@@ -327,9 +290,7 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
   view.errors = tasks.errors(view.name);
   view.last_error = tasks.newest_error();
   view.crash_loop = tasks.crash_loop();
-  const Json& check =
-      list_at(object_at(object_at(object_at(spec, "TaskTemplate"), "ContainerSpec"), "Healthcheck"), "Test");
-  view.has_health_check = !check.empty() && check[0] != "NONE";
+  view.has_health_check = service.task.has_health_check;
   view.phase = labels.contains(kIdleLabel) ? ServicePhase::kIdle : ServicePhase::kStarting;
   if (view.phase != ServicePhase::kIdle) set_phase(view, service, tasks, now);
   if (view.phase != ServicePhase::kStarting && view.phase != ServicePhase::kFailed) return view;
@@ -346,11 +307,10 @@ ServiceView view_of(const Json& service, const TaskIndex& index, Duration now) {
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now) {
   std::map<std::string, std::vector<ServiceView>> found;
   const TaskIndex index(docker);
-  for (const Json& service : docker.services) {
-    const Json& labels = spec_labels(service);
-    const std::string app = text_at(labels, kStackLabel);
+  for (const Service& service : docker.services) {
     // Stacks that were deployed by hand are not managed.
-    if (!app.empty() && labels.contains(kDeployLabel)) found[app].push_back(view_of(service, index, now));
+    if (!service.app.empty() && service.labels.contains(kDeployLabel))
+      found[service.app].push_back(view_of(service, index, now));
   }
   for (auto& [app, services] : found) {
     std::sort(services.begin(), services.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -360,71 +320,40 @@ std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView
 
 std::vector<std::string> instances_with_tasks(const DockerView& docker) {
   std::set<std::string> busy;
-  for (const Json& task : docker.tasks) {
-    if (is_running(task)) busy.insert(text_at(task, "NodeID"));
+  for (const SwarmTask& task : docker.tasks) {
+    if (task.is_running()) busy.insert(task.node_id);
   }
   std::set<std::string> instances;
-  for (const Json& node : docker.nodes) {
-    const std::string instance = instance_of_node(node);
-    if (!instance.empty() && busy.contains(text_at(node, "ID"))) instances.insert(instance);
+  for (const SwarmNode& node : docker.nodes) {
+    const std::string& instance = node.instance;
+    if (!instance.empty() && busy.contains(node.id)) instances.insert(instance);
   }
   return {instances.begin(), instances.end()};
 }
 
 std::optional<std::set<std::string>> prepared_instances(const DockerView& docker) {
-  std::vector<const Json*> global;
-  for (const Json& service : docker.services) {
-    if (is_global(service) && !is_job(service)) global.push_back(&service);
+  std::vector<const Service*> global;
+  for (const Service& service : docker.services) {
+    if (service.is_global() && !service.is_job()) global.push_back(&service);
   }
   if (global.empty()) return std::nullopt;
   std::set<std::string> running;                          // services
   std::set<std::pair<std::string, std::string>> started;  // services and nodes
-  for (const Json& task : docker.tasks) {
-    const std::string service = text_at(task, "ServiceID");
-    if (is_running(task)) running.insert(service);
-    if (is_running(task) || has_exited(task)) started.emplace(service, text_at(task, "NodeID"));
+  for (const SwarmTask& task : docker.tasks) {
+    const std::string& service = task.service_id;
+    if (task.is_running()) running.insert(service);
+    if (task.is_running() || task.has_exited()) started.emplace(service, task.node_id);
   }
-  std::erase_if(global, [&](const Json* service) { return !running.contains(text_at(*service, "ID")); });
+  std::erase_if(global, [&](const Service* service) { return !running.contains(service->id); });
   if (global.empty()) return std::nullopt;
   std::set<std::string> prepared;
-  for (const Json& node : docker.nodes) {
-    const auto is_missing = [&](const Json* service) {
-      return allows(*service, node) && !started.contains({text_at(*service, "ID"), text_at(node, "ID")});
+  for (const SwarmNode& node : docker.nodes) {
+    const auto is_missing = [&](const Service* service) {
+      return allows(*service, node) && !started.contains({service->id, node.id});
     };
-    if (is_schedulable(node) && std::ranges::none_of(global, is_missing)) prepared.insert(instance_of_node(node));
+    if (node.is_schedulable() && std::ranges::none_of(global, is_missing)) prepared.insert(node.instance);
   }
   return prepared;
-}
-
-const Json& spec_labels(const Json& object) {
-  return object_at(object_at(object, "Spec"), "Labels");
-}
-
-std::string name_in_stack(const Json& service) {
-  const std::string name = text_at(object_at(service, "Spec"), "Name");
-  const std::string prefix = text_at(spec_labels(service), kStackLabel) + "_";
-  return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
-}
-
-std::string image_of(const Json& service) {
-  return text_at(object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "ContainerSpec"), "Image");
-}
-
-std::string update_path(const Json& service) {
-  return fmt::format("/services/{}/update?version={}&registryAuthFrom=spec", text_at(service, "ID"),
-                     number_at(object_at(service, "Version"), "Index"));
-}
-
-std::map<std::string, std::string> instances_by_node(const Json& nodes) {
-  std::map<std::string, std::string> instances;
-  for (const Json& node : nodes) {
-    if (!instance_of_node(node).empty()) instances[text_at(node, "ID")] = instance_of_node(node);
-  }
-  return instances;
-}
-
-std::string instance_of_node(const Json& node) {
-  return text_at(spec_labels(node), "instance");
 }
 
 }  // namespace terrace::node

@@ -8,32 +8,11 @@
 #include <string>
 #include <vector>
 
-#include <nlohmann/json.hpp>
-
 #include "base/clock.h"
+#include "node/docker/docker_view.h"
 #include "records/apps_report.h"
 
 namespace terrace::node {
-
-// Docker's responses to GET /services, /tasks and /nodes.
-struct DockerView {
-  nlohmann::json services = nlohmann::json::array();
-  nlohmann::json tasks = nlohmann::json::array();
-  nlohmann::json nodes = nlohmann::json::array();
-  std::set<std::string> awaiting_causes = {};  // the ids of tasks whose nodes are about to tell why they exited
-};
-
-// Returns the labels of a service or a node.
-const nlohmann::json& spec_labels(const nlohmann::json& object);
-
-// Return the name of a service in its Compose file, its image, and the path of a request that updates it.
-std::string name_in_stack(const nlohmann::json& service);
-std::string image_of(const nlohmann::json& service);
-std::string update_path(const nlohmann::json& service);
-
-// Returns the EC2 instance of a swarm node, or an empty string until the node has its label.
-std::string instance_of_node(const nlohmann::json& node);
-std::map<std::string, std::string> instances_by_node(const nlohmann::json& nodes);
 
 // Returns the services of each application, sorted by name. `now` is wall time.
 std::map<std::string, std::vector<ServiceView>> applications_in(const DockerView& docker, Duration now);

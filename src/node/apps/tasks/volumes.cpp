@@ -6,14 +6,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/service_labels.h"
 #include "node/apps/tasks/slots.h"
 #include "node/apps/versions/changes.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -24,8 +22,8 @@ using Names = std::set<std::string>;
 
 constexpr std::string_view kOnInstance = "node.labels.instance == ";
 
-bool runs_tasks(const Json& node) {
-  return text_at(spec_labels(node), "role") != "etcd";
+bool runs_tasks(const SwarmNode& node) {
+  return node.role != "etcd";
 }
 
 Names without(const Names& all, const Names& removed) {
@@ -42,19 +40,12 @@ Names places_of(const VolumeHome& home) {
 }
 
 // Returns nullopt for a service that has no data, or whose tasks belong to their nodes anyway.
-std::optional<DataService> data_service(const Json& service) {
-  const Json& spec = object_at(service, "Spec");
-  const Json& labels = object_at(spec, "Labels");
-  const Json& mode = object_at(spec, "Mode");
-  const Json& task = object_at(spec, "TaskTemplate");
-  DataService data{text_at(labels, kStackLabel), name_in_stack(service), data_mounts(task),
-                   number_at(object_at(mode, "Replicated"), "Replicas") + number_at(labels, kStoppedLabel) +
-                       number_at(object_at(mode, "ReplicatedJob"), "TotalCompletions"),
-                   list_at(object_at(task, "Placement"), "Constraints")};
-  if (data.volumes.empty() || is_global(service) || !labels.contains(kDeployLabel)) return std::nullopt;
-  for (uint64_t held = number_at(labels, kHeldLabel); held > 0 && !data.constraints.empty(); --held)
-    data.constraints.erase(data.constraints.size() - 1);
-  return data;
+std::optional<DataService> data_service(const Service& service) {
+  if (service.task.volumes.empty() || service.is_global() || !service.labels.contains(kDeployLabel))
+    return std::nullopt;
+  return DataService{service.app, service.name, service.task.volumes,
+                     service.replicas + label_number(service.labels, kStoppedLabel) + service.completions,
+                     service.own_constraints()};
 }
 
 // Returns the service's own home. A new or renamed service has that of another with the same volume.
@@ -73,11 +64,11 @@ std::optional<Names> settled_instances(const DataService& service, const TaskLis
   Names found;
   uint64_t count = 0;
   for (const Slot& slot : slots_of(tasks, false)) {
-    const Json* task = slot.task;
-    const std::string state = task_state(*task);
-    const bool has_run = state == "running" ? should_run(*task) : state == "complete";
-    const auto instance = instances.find(text_at(*task, "NodeID"));
-    if (!has_run || instance == instances.end() || data_mounts(object_at(*task, "Spec")) != service.volumes) continue;
+    const SwarmTask* task = slot.task;
+    const TaskState state = task->state;
+    const bool has_run = state == TaskState::kRunning ? task->should_run() : state == TaskState::kComplete;
+    const auto instance = instances.find(task->node_id);
+    if (!has_run || instance == instances.end() || task->spec.volumes != service.volumes) continue;
     found.insert(instance->second);
     ++count;
   }
@@ -152,17 +143,16 @@ bool overlap(const Names& a, const Names& b) {
 
 VolumeLedger ledger_from_holds(const DockerView& docker) {
   VolumeLedger ledger;
-  for (const Json& service : docker.services) {
+  for (const Service& service : docker.services) {
     const std::optional<DataService> data = data_service(service);
-    const Json& all =
-        list_at(object_at(object_at(object_at(service, "Spec"), "TaskTemplate"), "Placement"), "Constraints");
+    const std::vector<std::string>& all = service.task.constraints;
     if (!data || all == data->constraints) continue;
     Names instances;
-    for (const Json& node : docker.nodes) {
-      if (runs_tasks(node) && satisfies(node, all)) instances.insert(instance_of_node(node));
+    for (const SwarmNode& node : docker.nodes) {
+      if (runs_tasks(node) && satisfies(node, all)) instances.insert(node.instance);
     }
     // The node of a single hold may have left the swarm.
-    const std::string last = all.back().is_string() ? all.back().get<std::string>() : "";
+    const std::string& last = all.back();
     if (last.starts_with(kOnInstance)) instances = {last.substr(kOnInstance.size())};
     instances.erase("");
     ledger.push_back(
@@ -208,25 +198,24 @@ VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Na
   }
   Names existing;
   std::map<std::string, std::string> patterns;  // the idle service of each run, by id
-  for (const Json& service : docker.services) {
-    const Json& spec = object_at(service, "Spec");
-    existing.insert(text_at(spec, "Name"));
-    patterns[text_at(service, "ID")] = text_at(object_at(spec, "Labels"), kRunOfLabel);
+  for (const Service& service : docker.services) {
+    existing.insert(service.full_name);
+    patterns[service.id] = label_text(service.labels, kRunOfLabel);
   }
-  std::map<std::string, std::vector<const Json*>> tasks;  // by service
-  for (const Json& task : docker.tasks) {
-    const std::string service = text_at(task, "ServiceID");
-    if (text_at(task, "DesiredState") != "remove")
+  std::map<std::string, TaskList> tasks;  // by service
+  for (const SwarmTask& task : docker.tasks) {
+    const std::string& service = task.service_id;
+    if (task.desired != TaskState::kRemove)
       tasks[patterns[service].empty() ? service : patterns[service]].push_back(&task);
   }
   const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
-  for (const Json& service : docker.services) {
+  for (const Service& service : docker.services) {
     const std::optional<DataService> data = data_service(service);
     if (!data || !requests.contains(data->app)) continue;
-    TaskList& own = tasks[text_at(service, "ID")];
+    TaskList& own = tasks[service.id];
     const VolumeHome* home = home_of(*data, ledger);
     const Duration moved = std::chrono::seconds(home == nullptr ? 0 : home->moved);
-    std::erase_if(own, [&](const Json* task) { return aws::timestamp_at(*task, "CreatedAt") < moved; });
+    std::erase_if(own, [&](const SwarmTask* task) { return task->created < moved; });
     if (std::optional<Names> places = settled_instances(*data, own, instances))
       record_home(ledger, *data, std::move(*places), existing, requests.at(data->app));
   }
@@ -241,14 +230,15 @@ VolumeLedger next_ledger(VolumeLedger ledger, const DockerView& docker, const Na
   return ledger;
 }
 
-std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
+std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger,
+                                   const std::vector<SwarmNode>& nodes) {
   const VolumeHome* home = home_of(service, ledger);
   if (home == nullptr) return {};
   const Names places = places_of(*home);
   if (places.empty() || (!home->awaits_restore && (!home->gone.empty() || service.replicas > home->tasks))) return {};
   Names others;
-  for (const Json& node : nodes) {
-    const std::string instance = instance_of_node(node);
+  for (const SwarmNode& node : nodes) {
+    const std::string& instance = node.instance;
     const bool is_allowed = satisfies(node, service.constraints);
     if (places.contains(instance) && !is_allowed) return {};
     if (!places.contains(instance) && !instance.empty() && is_allowed && runs_tasks(node)) others.insert(instance);
@@ -260,35 +250,32 @@ std::vector<std::string> holds_for(const DataService& service, const VolumeLedge
   return holds;
 }
 
-uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const Json& nodes) {
+uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const std::vector<SwarmNode>& nodes) {
   const VolumeHome* home = home_of(service, ledger);
   if (home != nullptr && home->gone.empty() && !home->instances.empty() && service.replicas <= home->tasks)
     return home->instances.size();
   return static_cast<uint64_t>(std::ranges::count_if(
-      nodes, [&](const Json& node) { return is_schedulable(node) && satisfies(node, service.constraints); }));
+      nodes, [&](const SwarmNode& node) { return node.is_schedulable() && satisfies(node, service.constraints); }));
 }
 
-std::optional<Json> held_spec(const VolumePolicy& policy, const Json& service, const VolumeLedger& ledger,
-                              const Json& nodes) {
+std::optional<Json> held_spec(const VolumePolicy& policy, const Service& service, const VolumeLedger& ledger,
+                              const std::vector<SwarmNode>& nodes) {
   const std::optional<DataService> data = data_service(service);
   if (!data || !policy.hold_tasks) return std::nullopt;
   const std::vector<std::string> holds = holds_for(*data, ledger, nodes);
-  Json constraints = data->constraints;
+  std::vector<std::string> constraints = data->constraints;
   for (const std::string& each : holds) constraints.push_back(each);
-  Json spec = object_at(service, "Spec");
-  if (constraints == list_at(object_at(spec["TaskTemplate"], "Placement"), "Constraints")) return std::nullopt;
+  if (constraints == service.task.constraints) return std::nullopt;
+  Json spec = service.spec;
   spec["TaskTemplate"]["Placement"]["Constraints"] = std::move(constraints);
   spec["Labels"][kHeldLabel] = std::to_string(holds.size());
   return spec;
 }
 
-bool restarts_for_login(const Json& service, const Json& tasks) {
-  const auto constraints = [](const Json& spec) { return list_at(object_at(spec, "Placement"), "Constraints"); };
-  const Json& wanted = object_at(object_at(service, "Spec"), "TaskTemplate");
-  return number_at(spec_labels(service), kHeldLabel) > 0 &&
-         std::any_of(tasks.begin(), tasks.end(), [&](const Json& task) {
-           return text_at(task, "ServiceID") == text_at(service, "ID") && is_running(task) &&
-                  constraints(object_at(task, "Spec")) != constraints(wanted);
+bool restarts_for_login(const Service& service, const std::vector<SwarmTask>& tasks) {
+  return label_number(service.labels, kHeldLabel) > 0 && std::ranges::any_of(tasks, [&](const SwarmTask& task) {
+           return task.service_id == service.id && task.is_running() &&
+                  task.spec.constraints != service.task.constraints;
          });
 }
 
@@ -299,10 +286,10 @@ NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& do
       volumes[instance].insert(home.volumes.begin(), home.volumes.end());
   }
   const std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
-  for (const Json& task : docker.tasks) {
-    const auto instance = instances.find(text_at(task, "NodeID"));
+  for (const SwarmTask& task : docker.tasks) {
+    const auto instance = instances.find(task.node_id);
     if (instance == instances.end()) continue;
-    for (const std::string& name : data_mounts(object_at(task, "Spec"))) volumes[instance->second].insert(name);
+    for (const std::string& name : task.spec.volumes) volumes[instance->second].insert(name);
   }
   return volumes;
 }
@@ -311,7 +298,7 @@ Names data_mounts_in(const std::string& app, const Json& document, const Json& s
   Json spec;
   for (const Json& mount : list_at(service, "volumes"))
     spec["ContainerSpec"]["Mounts"].push_back(docker_mount(app, document, mount));
-  return data_mounts(spec);
+  return parse_task_spec(spec).volumes;
 }
 
 }  // namespace terrace::node

@@ -18,12 +18,6 @@
 
 namespace terrace::node {
 
-// The label of a service with the number of constraints that hold it. They are its last ones.
-inline constexpr const char* kHeldLabel = "terrace.held";
-
-// The label of a run's service with the id of the idle service that it stands for.
-inline constexpr const char* kRunOfLabel = "terrace.run-of";
-
 // Only the simulation turns a rule off, to show that it is needed.
 struct VolumePolicy {
   Duration unlisted_timeout = std::chrono::minutes(3);  // until an instance that its group does not list counts as gone
@@ -59,22 +53,23 @@ struct DataService {
   std::string name;
   std::set<std::string> volumes;
   uint64_t replicas = 0;
-  nlohmann::json constraints = nlohmann::json::array();
+  std::vector<std::string> constraints = {};
 };
 // Returns the constraints that hold a service's tasks with their volumes. There are none if the service needs new
 // nodes: one of its instances is gone without a backup, it grows, or its own constraints exclude an instance.
-std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger, const nlohmann::json& nodes);
+std::vector<std::string> holds_for(const DataService& service, const VolumeLedger& ledger,
+                                   const std::vector<SwarmNode>& nodes);
 
 // Returns the number of nodes that a service may run on: those with its volumes, unless it needs new ones.
-uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const nlohmann::json& nodes);
+uint64_t count_nodes_for(const DataService& service, const VolumeLedger& ledger, const std::vector<SwarmNode>& nodes);
 
 // Returns the spec of a service in Docker with the holds that it needs now, or nullopt if it has them.
-std::optional<nlohmann::json> held_spec(const VolumePolicy& policy, const nlohmann::json& service,
-                                        const VolumeLedger& ledger, const nlohmann::json& nodes);
+std::optional<nlohmann::json> held_spec(const VolumePolicy& policy, const Service& service, const VolumeLedger& ledger,
+                                        const std::vector<SwarmNode>& nodes);
 
 // Returns whether a new registry login would restart a running task. Docker tolerates a change of the login or of the
 // constraints, but not of both, and the first task of a service has started without its hold.
-bool restarts_for_login(const nlohmann::json& service, const nlohmann::json& tasks);
+bool restarts_for_login(const Service& service, const std::vector<SwarmTask>& tasks);
 
 // Returns the volumes of each instance: those in the ledger, and those of all tasks that Docker remembers.
 NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& docker);

@@ -68,18 +68,13 @@ WorkerReport parse_worker_report(const std::string& text) {
   return report;
 }
 
-std::map<std::string, uint64_t> volume_sizes(const Json& usage) {
+std::map<std::string, uint64_t> volume_sizes(const std::vector<Volume>& volumes) {
   std::map<std::string, uint64_t> sizes;
-  // API 1.52 has moved the list.
-  for (const Json& volume :
-       usage.contains("VolumeUsage") ? list_at(usage["VolumeUsage"], "Items") : list_at(usage, "Volumes")) {
-    const Json& data = object_at(volume, "UsageData");
-    const bool is_anonymous = object_at(volume, "Labels").contains("com.docker.volume.anonymous");
-    if (is_anonymous || !data.value("Size", Json()).is_number_unsigned() || sizes.size() == kMaxReportedVolumes)
-      continue;
+  for (const Volume& volume : volumes) {
+    if (volume.is_anonymous || !volume.bytes || sizes.size() == kMaxReportedVolumes) continue;
     uint64_t unit = 1;
-    while (number_at(data, "Size") / unit >= 100) unit *= 10;
-    sizes[text_at(volume, "Name")] = (number_at(data, "Size") + unit / 2) / unit * unit;
+    while (*volume.bytes / unit >= 100) unit *= 10;
+    sizes[volume.name] = (*volume.bytes + unit / 2) / unit * unit;
   }
   return sizes;
 }

@@ -2,12 +2,13 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include <nlohmann/json_fwd.hpp>
 
-#include <optional>
+#include "node/docker/volume.h"
 #include "records/usage.h"
 
 namespace terrace::node {
@@ -32,8 +33,8 @@ std::string to_text(const WorkerReport& report);
 // Never fails. Any node can write the key, so each cause is cut to one short line.
 WorkerReport parse_worker_report(const std::string& text);
 
-// Reads Docker's response to GET /system/df. Sizes keep two digits, so that a growing volume rarely changes a report.
-std::map<std::string, uint64_t> volume_sizes(const nlohmann::json& usage);
+// Returns the sizes of named volumes. They keep two digits, so that a growing volume rarely changes a report.
+std::map<std::string, uint64_t> volume_sizes(const std::vector<Volume>& volumes);
 
 // Returns why an inspected container has exited, or an empty string if Docker knows only its exit code.
 std::string exit_cause(const nlohmann::json& container);

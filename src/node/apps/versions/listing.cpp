@@ -9,7 +9,7 @@
 #include "compose/labels.h"
 #include "compose/stack.h"
 #include "node/database/database_url.h"
-#include "node/repair/volume_watch.h"
+#include "node/docker/labels.h"
 #include "node/swarm/role_endpoint.h"
 
 namespace terrace::node {

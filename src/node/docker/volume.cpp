@@ -1,0 +1,25 @@
+#include "node/docker/volume.h"
+
+#include "node/docker/fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+Volume parse_volume(const nlohmann::json& object) {
+  Volume volume{text_at(object, "Name"), string_map_at(object, "Labels")};
+  volume.is_anonymous = volume.labels.contains(kAnonymousLabel);
+  const nlohmann::json size = object_at(object, "UsageData").value("Size", nlohmann::json());
+  if (size.is_number_integer() && size >= 0) volume.bytes = size.get<uint64_t>();
+  return volume;
+}
+
+}  // namespace
+
+std::vector<Volume> parse_volumes(const nlohmann::json& response) {
+  // API 1.52 has moved the list of GET /system/df.
+  if (response.contains("VolumeUsage")) return parse_each(list_at(response["VolumeUsage"], "Items"), parse_volume);
+  return parse_each(list_at(response, "Volumes"), parse_volume);
+}
+
+}  // namespace terrace::node
