@@ -35,6 +35,8 @@ bool is_node_port(int port, std::string_view protocol);
 // The label that carries a service's dns_opt, separated by spaces. Older agents would fail at the key itself.
 inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
+std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes);
+
 bool is_shared_volume(const nlohmann::json& volume);
 Status<AppProblem> check_shared_volume(const std::string& name, const nlohmann::json& volume);
 

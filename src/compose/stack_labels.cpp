@@ -28,9 +28,10 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 11> kKnownLabels = {{
+constexpr std::array<KnownLabel, 12> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
     {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
+    {kColocateLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kDisposableLabel, LabelPlace::kVolume, LabelValue::kBoolean},
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
     {kHttpsTimeoutLabel, LabelPlace::kService, LabelValue::kDuration},

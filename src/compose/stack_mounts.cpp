@@ -1,12 +1,15 @@
 // Translates volumes, bind mounts, tmpfs and shm_size into mounts, and warns of data that lives on one node only.
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include "base/file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/files.h"
 #include "compose/labels.h"
 #include "compose/merge.h"
 #include "compose/stack.h"
@@ -18,6 +21,15 @@ namespace {
 
 using Json = nlohmann::json;
 
+// Returns the key for a service's volume without a name. It must never change: the data is kept under it.
+std::string key_for_path(const std::string& service, const std::string& path) {
+  constexpr size_t kMaxReadableLength = 48, kHashLength = 6;
+  static const RE2 kSeparators("[^a-zA-Z0-9]+");
+  std::string readable = service + path;
+  RE2::GlobalReplace(&readable, kSeparators, "-");
+  return readable.substr(0, kMaxReadableLength) + "-" + short_hash(service + path).substr(0, kHashLength);
+}
+
 class MountTranslator {
  public:
   MountTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
@@ -25,6 +37,7 @@ class MountTranslator {
   void translate(const std::string& name, Json& service) {
     name_ = name;
     dropped_.clear();
+    own_.clear();
     Json mounts = take_member(service, "volumes");
     for (const Json& each : take_member(service, "tmpfs")) mounts.push_back(tmpfs_mount(each.get<std::string>()));
     std::set<std::string> targets;
@@ -40,6 +53,8 @@ class MountTranslator {
       check_mount(mounts.back());
     }
     if (!mounts.empty()) service["volumes"] = std::move(mounts);
+    check_replicas(service);
+    volumes_.merge(own_);
     if (!dropped_.empty())
       warn(fmt::format("{} mounts its volumes without {}, which terrace does not support.", name,
                        fmt::join(dropped_, ", ")));
@@ -57,6 +72,32 @@ class MountTranslator {
 
  private:
   void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  void check_replicas(const Json& service) {
+    const Json& deploy = object_at(service, "deploy");
+    const bool is_global = text_at(deploy, "mode").starts_with("global");
+    const bool is_colocated = text_at(object_at(deploy, "labels"), kColocateLabel) == "true";
+    const auto is_folder = [](const Json& mount) { return text_at(mount, "type") == "bind"; };
+    if (is_colocated && is_global)
+      throw AppProblem{fmt::format("{} is global, and can't have {}", name_, kColocateLabel),
+                       "A global service runs on each node. Remove the label."};
+    if (is_colocated && own_.empty() && std::ranges::none_of(list_at(service, "volumes"), is_folder))
+      warn(fmt::format("{} has {}, which has no effect without a local volume.", name_, kColocateLabel));
+    if (own_.empty() || is_colocated) return;
+    if (is_global) {
+      warn(fmt::format("{} is global, so each node has its own copy of {}. These are not backed up or moved.", name_,
+                       fmt::join(own_, ", ")));
+    } else if (number_at(deploy, "replicas") > 1 && text_at(deploy, "mode") != "replicated-job") {
+      warn(separate_copies_warning(name_, own_));
+    }
+  }
+
+  // Docker would give each new task an empty volume.
+  void name_volume(Json& mount) {
+    const std::string key = key_for_path(name_, clean_path(text_at(mount, "target")));
+    project_.document["volumes"].emplace(key, Json::object());
+    mount["source"] = key;
+  }
 
   // Converts PATH[:OPTIONS].
   Json tmpfs_mount(const std::string& entry) {
@@ -119,9 +160,9 @@ class MountTranslator {
     check_subpath(mount);
     if (object_at(mount, "tmpfs").contains("size"))
       mount["tmpfs"]["size"] = *parse_bytes(text_at(mount["tmpfs"], "size"));
-    if (type == "volume" && source.empty()) volumes_.insert(fmt::format("{} of {}", target, name_));
-    if (type == "volume" && !source.empty() && is_local_volume(definition_of(project_, "volumes", source, name_)))
-      volumes_.insert(source);
+    if (type == "volume" && source.empty()) name_volume(mount);
+    if (type == "volume" && is_local_volume(definition_of(project_, "volumes", text_at(mount, "source"), name_)))
+      own_.insert(text_at(mount, "source"));
     if (type != "bind") return;
     if (source.ends_with("/docker.sock")) {
       warn(
@@ -136,11 +177,19 @@ class MountTranslator {
   Budget& budget_;
   std::string name_;               // of the current service
   std::set<std::string> dropped_;  // its options
+  std::set<std::string> own_;      // its local volumes
   std::set<std::string> volumes_;  // the local ones of all services
   std::set<std::string> folders_;  // that any service writes to
 };
 
 }  // namespace
+
+std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes) {
+  return fmt::format(
+      "The replicas of {} get a separate copy of {} on each node, and a new copy is empty. For one copy on one node, "
+      "give the service the label {}: \"true\" under deploy. For one on EFS, give the volume the label {}: \"true\".",
+      service, fmt::join(volumes, ", "), kColocateLabel, kSharedLabel);
+}
 
 bool is_shared_volume(const Json& volume) {
   return text_at(object_at(volume, "labels"), kSharedLabel) == "true";

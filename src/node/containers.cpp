@@ -86,8 +86,8 @@ Task<void> Containers::run() {
     parts_.effects.loop.spawn(keep_room_for_tasks());
   }
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
-                                          proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.root, log_,
-                                          parts_.settings.instance, parts_.groups == nullptr});
+                                          proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,
+                                          parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   if (terms_) parts_.effects.loop.spawn(watch_for_work());

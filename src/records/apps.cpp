@@ -46,6 +46,11 @@ void describe(Fields& fields, Maintenance& maintenance) {
   describe(fields, maintenance.change);
 }
 
+void describe(Fields& fields, EmptyVolumes& volumes) {
+  fields.required("request", volumes.request);
+  fields.required("names", volumes.names);
+}
+
 void describe(Fields& fields, DesiredApp& desired) {
   fields.layout = Layout::kIndented;
   fields.required("request", desired.request);
@@ -62,6 +67,7 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("restarts", desired.restarts);
   fields.optional("change", desired.change);
   fields.optional("maintenance", desired.maintenance);
+  fields.optional("empty_volumes", desired.empty_volumes);
 }
 
 void describe(Fields& fields, AppRecord& record) {
@@ -80,10 +86,12 @@ void describe(Fields& fields, AppRecord& record) {
     failed.always("version", record.failed);
     failed.always("why", record.why);
     failed.optional("task", record.failed_task);
+    failed.optional("missing_volumes", record.missing_volumes);
   });
   fields.optional("listing", record.listing);
   fields.optional("credentials_id", record.credentials_id);
   fields.optional("retries", record.retries);
+  fields.optional("requested", record.is_requested);
   fields.optional("kept_secrets", record.kept_secrets);
   fields.optional("fingerprints", record.fingerprints);
   fields.optional("excused", record.excused);

@@ -59,6 +59,13 @@ struct AppTarget {
   bool operator==(const AppTarget&) const = default;
 };
 
+// The volumes that a request may create empty, although terrace knows of their data.
+struct EmptyVolumes {
+  std::string request;  // later requests keep this, but it does not apply to them
+  std::set<std::string> names;
+  bool operator==(const EmptyVolumes&) const = default;
+};
+
 // The desired state of an application.
 struct DesiredApp {
   std::string request;  // a new id for each request
@@ -75,6 +82,7 @@ struct DesiredApp {
   Restarts restarts = {};
   std::optional<Change> change = {};  // it is outdated unless its id is `request`: older programs keep it as it is
   std::optional<Maintenance> maintenance = {};
+  std::optional<EmptyVolumes> empty_volumes = {};
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }
@@ -117,6 +125,8 @@ struct AppRecord {
   std::map<std::string, std::string> fingerprints = {};  // Rendering::fingerprints
   std::set<std::string> excused = {};  // services that lacked tasks before this rollout, and that it has not changed
   int64_t retries = 0;                 // of a rollout to `good` that has failed
+  bool is_requested = false;           // this rollout is the first for `request`
+  std::set<std::string> missing_volumes = {};  // `failed` was refused, because it would have found these empty
 
   SecretVersions secrets_in_use() const;
   bool operator==(const AppRecord&) const = default;

@@ -79,6 +79,8 @@ void describe(Fields& fields, ServiceView& service) {
   fields.optional("volume_loss", service.volume_loss);
   fields.optional("warnings", service.warnings);
   fields.optional("has_volumes", service.has_volumes);
+  fields.optional("commands", service.commands);
+  fields.optional("separate_volumes", service.separate_volumes);
   if (fields.is_reading()) service.timeout = kRunTimeout;
   if (fields.is_reading() || service.watch > Duration{0}) fields.always("watch", AsSeconds{service.watch});
   if (fields.is_reading() || service.phase == ServicePhase::kIdle) fields.always("timeout", AsSeconds{service.timeout});
@@ -101,7 +103,10 @@ void describe(Fields& fields, AppReport& app) {
     failed.always("version", app.failed);
     failed.always("why", app.why);
     failed.optional("task", app.failed_task);
+    failed.optional("missing_volumes", app.missing_volumes);
   });
+  fields.optional("awaited_volumes", app.awaited_volumes);
+  fields.optional("waiting", app.waiting);
   fields.optional("rejected_secrets", app.rejected_secrets);
   fields.optional("lost_listing", app.has_lost_listing);
   fields.optional("restarts", app.restarts);

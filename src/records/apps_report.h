@@ -65,6 +65,8 @@ struct ServiceView {
   std::string volume_loss;          // a sentence, if a task runs without the data that it had
   std::map<std::string, std::string> warnings;  // sentences by code, about what the counts of tasks do not show
   bool has_volumes = false;                     // local ones, so that its old task stops before a new one starts
+  std::map<std::string, std::string> commands;  // that settle some of the warnings, by code
+  std::set<std::string> separate_volumes;       // of which its replicas would each get a copy
   // The report leaves out the rest.
   std::optional<CrashLoop> crash_loop;  // the latest, however old
   std::string last_error;               // of a task of this version
@@ -76,11 +78,14 @@ struct ServiceView {
 // The codes of ServiceView::warnings. A reader must accept codes that it does not know.
 namespace warning_code {
 inline constexpr const char* kCrashLoop = "crash_loop";
-inline constexpr const char* kIsolated = "isolated";       // a task's node has left Docker's gossip
-inline constexpr const char* kNoServers = "no_servers";    // a proxy does not find the running tasks
-inline constexpr const char* kStopped = "stopped";         // for a restore or a move
-inline constexpr const char* kVolumeLost = "volume_lost";  // and its task waits for a restore
-inline constexpr const char* kOneNode = "one_node";        // has all replicas
+inline constexpr const char* kIsolated = "isolated";         // a task's node has left Docker's gossip
+inline constexpr const char* kNoServers = "no_servers";      // a proxy does not find the running tasks
+inline constexpr const char* kStopped = "stopped";           // for a restore or a move
+inline constexpr const char* kVolumeLost = "volume_lost";    // and its task waits for a restore
+inline constexpr const char* kOneNode = "one_node";          // has all replicas
+inline constexpr const char* kVolumeSplit = "volume_split";  // its services have different copies
+inline constexpr const char* kUnplaced = "unplaced";         // no node has or takes its volumes
+inline constexpr const char* kImageVolume = "image_volume";  // an image's own VOLUME has files
 }  // namespace warning_code
 
 struct AppReport {
@@ -103,6 +108,9 @@ struct AppReport {
   std::optional<Change> maintenance = {};        // that has turned it on
   std::string maintenance_id = {};               // of its last change, also to off
   std::optional<HistoryEntry> last_deploy = {};  // or rollback
+  std::set<std::string> missing_volumes = {};    // as in AppRecord
+  std::set<std::string> awaited_volumes = {};    // whose data its tasks wait for
+  std::string waiting = {};                      // why its rollout has not reached Docker yet
 
   uint64_t running() const;
   uint64_t desired() const;
@@ -120,6 +128,7 @@ inline constexpr const char* kHistory = "history";
 inline constexpr const char* kRestart = "restart";
 inline constexpr const char* kMaintenance = "maintenance";
 inline constexpr const char* kRequestLogs = "request_logs";
+inline constexpr const char* kVolumeCopies = "volume_copies";  // it places volumes, and knows their single copies
 }  // namespace feature
 
 struct AppsReport {

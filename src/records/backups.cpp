@@ -44,12 +44,19 @@ uint64_t AppBackup::pause() const {
   return parts.empty() ? 0 : std::ranges::max(parts, {}, &BackupPart::pause).pause;
 }
 
+void describe(Fields& fields, SavedCopy& copy) {
+  fields.required("id", copy.id);
+  fields.always("number", copy.number);
+  fields.always("services", copy.services);
+}
+
 void describe(Fields& fields, BackupPart& part) {
   fields.required("snapshot", part.snapshot);
   fields.always("bytes", part.bytes);
   fields.optional("instance", part.instance);
   fields.optional("volumes", part.volumes);
   fields.optional("pause", part.pause);
+  fields.optional("copies", part.copies);
 }
 
 void describe(Fields& fields, AppBackup& backup) {

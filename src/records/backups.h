@@ -16,13 +16,22 @@ namespace terrace::inline records {
 enum class BackupKind : uint8_t { kScheduled, kManual, kBeforeRestore };
 std::string to_string(BackupKind kind);  // "scheduled"
 
+// Which copy of a volume a snapshot has. The members are those of its VolumeCopy.
+struct SavedCopy {
+  std::string id;
+  uint64_t number = 1;
+  std::set<std::string> services = {};
+  bool operator==(const SavedCopy&) const = default;
+};
+
 // One snapshot of restic: the volumes on one node, or the dump of the database.
 struct BackupPart {
   std::string snapshot;
   uint64_t bytes = 0;
   std::string instance = {};
   std::set<std::string> volumes = {};
-  uint64_t pause = 0;  // of the writers, in seconds
+  uint64_t pause = 0;                            // of the writers, in seconds
+  std::map<std::string, SavedCopy> copies = {};  // by volume; empty in the backups of version 0.2
   bool operator==(const BackupPart&) const = default;
 };
 

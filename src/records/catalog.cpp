@@ -94,7 +94,7 @@ const Record<AppsReport> kAppsReport =
 const Record<AppHistory> kAppHistory = declare_record<AppHistory>(
     "etcd/apps/history.json", 32 * kMiB, "the last changes of each application", kRestoreOrDelete);
 const Record<VolumeLedger> kVolumeLedger =
-    declare_record<VolumeLedger>("etcd/apps/volumes.json", 8 * kMiB, "which nodes have which volumes",
+    declare_record<VolumeLedger>("etcd/apps/volumes.json", 8 * kMiB, "the copies of volumes, and their nodes",
                                  "Restore its previous version in S3, or delete it to rebuild it from the services.");
 const Record<RunBook> kRunBook =
     declare_record<RunBook>("etcd/apps/runs.json", 32 * kMiB, "migrations, schedules and other runs", kRestoreOrDelete);

@@ -20,6 +20,15 @@ std::string to_string(DataStep::Kind kind) {
   return kDataSteps.at(kind);
 }
 
+void describe(Fields& fields, RestoredCopy& copy) {
+  fields.required("source", copy.source);
+  fields.required("snapshot", copy.snapshot);
+  fields.required("name", copy.name);
+  fields.required("id", copy.id);
+  fields.always("number", copy.number);
+  fields.optional("new", copy.is_new);
+}
+
 void describe(Fields& fields, DataRequest& request) {
   describe_kind(fields, request.kind);
   fields.required("app", request.app);
@@ -33,6 +42,9 @@ void describe(Fields& fields, DataRequest& request) {
   fields.optional("version", request.first.version);
   fields.optional("first_scales", request.first.scales);
   fields.optional("scales", request.scales);
+  fields.optional("target", request.target);
+  fields.optional("instances", request.instances);
+  fields.optional("copies", request.copies);
   describe(fields, request.origin);
   if (fields.is_reading() && request.kind == DataJobKind::kRestore && !request.source)
     throw InvalidField{"is missing", "source"};
@@ -44,6 +56,7 @@ void describe(Fields& fields, DataStep& step) {
   fields.optional("volumes", step.volumes);
   fields.optional("snapshot", step.snapshot);
   fields.optional("service", step.service);
+  fields.optional("copies", step.copies);
 }
 
 void describe(Fields& fields, DataJob& job) {

@@ -15,6 +15,17 @@
 
 namespace terrace::inline records {
 
+// A copy of a volume in a backup, and where a restore puts it.
+struct RestoredCopy {
+  std::string source;  // its name in the backup
+  std::string snapshot;
+  std::string name;     // in the restored application
+  std::string id;       // of the copy that it replaces, or that it becomes
+  uint64_t number = 1;  // of that copy
+  bool is_new = false;  // it replaces none
+  bool operator==(const RestoredCopy&) const = default;
+};
+
 struct DataRequest {
   DataJobKind kind = DataJobKind::kOther;
   std::string app;
@@ -22,7 +33,7 @@ struct DataRequest {
   std::string instance = {};             // a move: whose volumes
   std::set<std::string> avoided = {};    // a move: its last choice of targets
   std::set<std::string> forbidden = {};  // a move: never its targets
-  std::string volume = {};               // a deletion
+  std::string volume = {};               // a deletion; for a move, only this volume's group
   std::optional<AppBackup> source = {};  // a restore
   bool skips_backup = false;             // a restore
   // A restore of an application that is not deployed: its version without tasks, and the scales that it gets at the
@@ -30,6 +41,10 @@ struct DataRequest {
   AppTarget first = {};
   Scales scales = {};
   Origin origin = {};
+  std::string target = {};  // a move: its only choice
+  // These two are what the operator's question has listed. Older commands leave them to the swarm leader.
+  std::set<std::string> instances = {};                  // a deletion: whose copies
+  std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
   bool operator==(const DataRequest&) const = default;
 };
 
@@ -42,14 +57,14 @@ struct DataStep {
     kStop,      // waits until DataJob::stopped have no tasks
     kRecord,    // stores the backup's own objects
     kSwitch,    // tells the ledger that the volumes are on `instance`
-    kRelease,   // takes the volume out of the ledger
+    kRelease,   // tells the ledger that the volumes on `instance` are erased or given up
     kStart,     // waits for the services after a move
     kRedeploy,  // deploys with migrations
     kRemove,    // undoes kCreate
     kExpire,    // deletes the objects of doomed backups
     // Each of these is a run on `instance`.
     kPull,
-    kClaim,    // fails if the volumes have files that nobody knows to be obsolete
+    kClaim,    // fails if the volumes have files
     kConnect,  // fails if the database refuses the application's login
     kDump,
     kSaveDump,
@@ -69,8 +84,9 @@ struct DataStep {
   Kind kind = kOther;
   std::string instance = {};
   std::set<std::string> volumes = {};
-  std::string snapshot = {};  // that it fetches
-  std::string service = {};   // whose image it pulls
+  std::string snapshot = {};              // that it fetches
+  std::string service = {};               // whose image it pulls
+  std::vector<RestoredCopy> copies = {};  // of `volumes`, in a restore
   bool operator==(const DataStep&) const = default;
 
   bool is_run() const { return kind >= kPull && kind < kOther; }
@@ -124,7 +140,7 @@ struct BackupState {
 struct DataBook {
   std::vector<DataJob> jobs;  // the oldest first
   std::map<std::string, BackupState> apps;
-  NodeVolumes obsolete;  // as in DataReport
+  NodeVolumes obsolete;  // only from older agents, until the ledger has them
   bool operator==(const DataBook&) const = default;
 };
 

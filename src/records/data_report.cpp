@@ -8,7 +8,7 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kDataJobKinds = {"backup", "restore", "move", "delete", "check", "prune", "other"};
+constexpr std::array kDataJobKinds = {"backup", "restore", "move", "delete", "check", "prune", "erase", "other"};
 constexpr std::array kDataJobStates = {"active", "succeeded", "failed"};
 
 }  // namespace
@@ -35,6 +35,15 @@ void describe(Fields& fields, VolumeReport& volume) {
   fields.always("used", volume.is_used);
   fields.optional("bytes", volume.bytes);
   if (fields.is_reading() || volume.backed_up != 0) fields.always("backed_up", AsTime{volume.backed_up});
+  if (fields.is_reading() && volume.is_used) volume.state = CopyState::kInUse;
+  if (fields.is_reading() && volume.is_lost) volume.state = CopyState::kLost;
+  describe_copy_state(fields, volume.state);
+  fields.optional("id", volume.id);
+  fields.always("number", volume.number);
+  fields.optional("services", volume.services);
+  fields.optional("found", volume.is_found);
+  fields.optional("split", volume.is_split);
+  fields.optional("tied", volume.is_tied);
 }
 
 void describe(Fields& fields, DataJobReport& job) {
@@ -64,6 +73,7 @@ void describe(Fields& fields, DataReport& report) {
   fields.always("problems", report.problems);
   fields.optional("unsealed", report.unsealed);
   fields.optional("last_backups", report.last_backups);
+  fields.optional("leftovers", report.leftovers);
 }
 
 }  // namespace terrace::inline records

@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "records/repairs.h"
+#include "records/volumes.h"
 
 namespace terrace::inline records {
 
-enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kOther };
+// kErase deletes single copies of a volume. As kDelete, an older agent would delete all.
+enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kErase, kOther };
 enum class DataJobState : uint8_t { kActive, kSucceeded, kFailed };
 
 std::string to_string(DataJobKind kind);  // "backup"
@@ -28,6 +30,14 @@ struct VolumeReport {
   bool is_used = false;       // by a service that is to run
   std::optional<uint64_t> bytes = {};
   int64_t backed_up = 0;  // seconds since 1970; 0 if no backup has it
+  // These four are as in VolumeCopy. Older agents report no `id`.
+  CopyState state = CopyState::kUnused;
+  std::string id = {};
+  uint64_t number = 1;
+  std::set<std::string> services = {};
+  bool is_found = false;
+  bool is_split = false;  // other services have another copy
+  bool is_tied = false;   // another application or a global service uses it, so it can't be moved or restored
 };
 
 struct DataJobReport {
@@ -64,6 +74,7 @@ struct DataReport {
   std::vector<DataProblem> problems;
   std::set<std::string> unsealed;                    // the applications whose backups only the cluster's own key opens
   std::map<std::string, int64_t> last_backups = {};  // their times, by application
+  std::vector<VolumeReport> leftovers = {};          // copies that are being filled, or have yet to be erased
 };
 
 void describe_kind(Fields& fields, DataJobKind& kind);

@@ -1,8 +1,47 @@
 #include "records/volumes.h"
 
+#include <array>
+
 #include "records/fields.h"
 
 namespace terrace::inline records {
+
+NodeVolumes VolumeLedger::guarded() const {
+  NodeVolumes volumes;
+  for (const VolumeHome& home : homes) {
+    for (const std::string& instance : home.instances)
+      volumes[instance].insert(home.volumes.begin(), home.volumes.end());
+  }
+  // Any worker can forge the report that a volume is missing.
+  for (const VolumeCopy& copy : copies) {
+    if (copy.is_found || copy.is_missing) volumes[copy.instance].insert(copy.name);
+  }
+  return volumes;
+}
+
+void describe_copy_state(Fields& fields, CopyState& state) {
+  static constexpr std::array kStates = {"in-use", "unused", "filling", "obsolete", "lost"};
+  fields.always("state", AsWord<CopyState>{state, kStates, CopyState::kUnused});
+}
+
+void describe(Fields& fields, VolumeCopy& copy) {
+  fields.required("app", copy.app);
+  fields.required("name", copy.name);
+  fields.required("instance", copy.instance);
+  describe_copy_state(fields, copy.state);
+  fields.always("id", copy.id);
+  fields.always("number", copy.number);
+  fields.optional("identity", copy.identity);
+  fields.optional("services", copy.services);
+  fields.optional("paths", copy.paths);
+  fields.optional("empty", copy.is_empty);
+  fields.optional("found", copy.is_found);
+  fields.optional("missing", copy.is_missing);
+  fields.optional("born", copy.born);
+  fields.optional("since", copy.since);
+  fields.optional("loss", copy.loss);
+  fields.optional("loss_request", copy.loss_request);
+}
 
 void describe(Fields& fields, VolumeHome& home) {
   fields.required("app", home.app);
@@ -18,7 +57,9 @@ void describe(Fields& fields, VolumeHome& home) {
 }
 
 void describe(Fields& fields, VolumeLedger& ledger) {
-  fields.required("homes", ledger);
+  fields.optional("copies", ledger.copies);
+  fields.optional("deleted", ledger.deleted);
+  fields.required("homes", ledger.homes);
 }
 
 }  // namespace terrace::inline records

@@ -1,5 +1,6 @@
 """The drill's two applications. notes is Django with PostgreSQL, a WebSocket server, a schedule, and Redis on a local
-volume. shop is a plain web server that is not listed."""
+volume. shop is not listed. It has a plain web server, and uploads: a writer and a reader on one volume, and a database
+on another."""
 
 import pathlib
 from typing import Any
@@ -7,6 +8,7 @@ from typing import Any
 import notes_app
 import public_shop
 import swarm
+import uploads_site
 from starter_shop import REGISTRY
 
 Compose = dict[str, Any]
@@ -69,7 +71,8 @@ def notes(version: str, broken: str = "") -> Compose:
 
 def shop(version: str, broken: str = "") -> Compose:
     """Its only way to break is an image of the cluster's registry, for which it has no login."""
-    compose = public_shop.compose(int(version))
+    compose = uploads_site.compose(is_public=True)
+    compose["services"] |= public_shop.compose(int(version))["services"]
     if broken:
         compose["services"]["web"]["image"] = f"{REGISTRY}/lab/notes:private"
     return compose

@@ -13,7 +13,7 @@ from typing import Any
 
 from balancer_connection import Connection
 
-NOTES, LIVE, SHOP = (f"{name}.lab.localhost" for name in ("notes", "live", "shop"))
+NOTES, LIVE, SHOP, UPLOAD, FILES = (f"{name}.lab.localhost" for name in ("notes", "live", "shop", "upload", "files"))
 TIMEOUT = 45
 CLOSE = 0x88  # the first byte of a WebSocket's closing frame
 
@@ -58,12 +58,20 @@ def write(path: str) -> Callable[[int], dict[str, Any]]:
     return one
 
 
+def upload(number: int) -> dict[str, Any]:
+    send(UPLOAD, "/cgi-bin/add", number)
+    if (content := send(FILES, f"/uploads/{number}")) != f"{number}\n":
+        raise OSError(f"the upload has {content!r}")
+    return {"number": number}
+
+
 STREAMS: dict[str, Callable[[int], dict[str, Any]]] = {
     "notes": lambda _: {"version": send(NOTES, "/version")},
     "slow": lambda _: {"version": send(NOTES, "/version?seconds=20")},
     "rds": write("/rds"),
     "store": write("/store"),
     "live": chat,
+    "uploads": upload,
     "shop": lambda _: {"version": send(SHOP, "/cgi-bin/slow").split()[-1]},
 }
 

@@ -19,6 +19,7 @@ from scene import Scene, Violation
 
 RECOVERY = 180  # seconds from the end of a step
 SAMPLE_INTERVAL = 10
+WRITES = ("rds", "store", "uploads")
 STEPS_BETWEEN_PLANS = 10  # of all stacks; drift stays until the next one finds it
 
 
@@ -57,14 +58,14 @@ class Drill:
             amiss.extend(f"{service} is not on two workers" for service in self.scene.crowded())
             time.sleep(2)  # lets the clients ask, and leaves the processors to the lab
             answered = {each.stream for each in self.scene.requests() if each.began > since and not each.error}
-            amiss.extend(f"{stream} does not answer" for stream in {"notes", "rds", "store", "shop"} - answered)
+            amiss.extend(f"{stream} does not answer" for stream in {"notes", "shop", *WRITES} - answered)
             return not amiss
 
         until("the cluster recovers", is_well, RECOVERY, lambda: "\n".join(amiss), eager=True)
 
     def judge(self) -> None:
         history, now = self.scene.history, time.time()
-        stored = {name: until(f"{name} answers", lambda n=name: self.scene.stored(n)) for name in ("rds", "store")}
+        stored = {name: until(f"{name} answers", lambda n=name: self.scene.stored(n)) for name in WRITES}
         requests = self.scene.requests()
         wanted = judges.not_removed(requests, history.outages)
         kept = [each for each in requests if not any(span.covers(each) for span in history.undone)]
@@ -72,7 +73,7 @@ class Drill:
             *(each for name in stored for each in judges.lost_writes(kept, name, stored[name], now)),
             *(each for log in self.scene.writers().values() for each in judges.second_writers(log)),
             *judges.failed_requests(requests, history.outages),
-            *judges.wrong_verdicts(wanted, history.verdicts, history.faults, history.aws_lost),
+            *judges.wrong_verdicts(wanted, history.verdicts, history.faults, history.aws_lost, history.steps),
             *judges.wrong_versions(requests, history.settled),
         ]
         if len(copies := self.scene.written_since(now)) > 1:
@@ -87,6 +88,7 @@ class Drill:
         for number, step in enumerate(steps, 1):
             began = time.time()
             print(f"{judges.clock(began)} step {number}: {step}", flush=True)
+            self.scene.history.steps.append(began)
             self.take(step)
             self.recover(plans_all=number % STEPS_BETWEEN_PLANS == 0 or number == len(steps))
             self.judge()
@@ -100,7 +102,7 @@ def main() -> int:
     parser = argparse.ArgumentParser("./terrace-dev drill", description=__doc__)
     parser.add_argument("steps", metavar="STEPS", type=int, nargs="?", default=20)
     parser.add_argument("-seed", metavar="N", type=int, default=random.randrange(1_000_000))
-    parser.add_argument("-data", action="store_true", help="take only backups, restores and moves, most with a fault")
+    parser.add_argument("-data", action="store_true", help="take only backups, restores, moves and lost volumes")
     options = parser.parse_args()
     missing.require_root()
     plan = plan_of(options.seed, options.steps, options.data)

@@ -7,12 +7,12 @@ import os
 import signal
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import AbstractContextManager
 
 from plan import Step
 from polling import until
-from scene import STREAMS, Scene
+from scene import LAST_WRITTEN, ON_VOLUMES, REPLICATED, STREAMS, Scene
 
 HARMLESS_SILENCE = 40  # seconds
 DISK_SIZE = "4G"
@@ -22,8 +22,8 @@ class Faults:
     def __init__(self, scene: Scene) -> None:
         self.scene, self.lab = scene, scene.lab
 
-    def node(self, step: Step, role: str | None = None, but: str = "") -> str:
-        names = sorted(set(self.lab.nodes(role) if role else self.lab.all_nodes()) - {but})
+    def node(self, step: Step, role: str | None = None, but: Iterable[str] = ()) -> str:
+        names = sorted(set(self.lab.nodes(role) if role else self.lab.all_nodes()) - set(but))
         return names[step.choice // 7 % len(names)]
 
     def silence(self, step: Step, node: str) -> AbstractContextManager[None]:
@@ -34,7 +34,7 @@ class Faults:
     @contextlib.contextmanager
     def power_cut(self, step: Step, node: str = "") -> Iterator[None]:
         node = node or self.node(step)
-        with self.scene.outage(["store"] if node == self.scene.home() else [], 90):
+        with self.scene.outage(self.scene.streams_on(node), 90):
             with self.scene.outage(STREAMS if node.startswith("worker") else [], 30):
                 self.lab.run("kill", "-stay", node)
             yield
@@ -45,7 +45,7 @@ class Faults:
         with self.silence(step, node := self.node(step)):
             self.lab.run("cut", node)
             yield
-            with self.scene.outage(["store"], 60):  # the one stream that needs the name of another service
+            with self.scene.outage(ON_VOLUMES.values(), 60):  # these streams need the name of another service
                 self.lab.run("heal")
 
     @contextlib.contextmanager
@@ -92,12 +92,13 @@ class Faults:
 
     @contextlib.contextmanager
     def kill_task(self, step: Step) -> Iterator[None]:
-        services = "notes_web.", "notes_live.", "notes_store.", "shop_web."
+        services = "notes_web.", "notes_live.", "notes_store.", "shop_web.", "shop_upload.", "shop_files."
         tasks = sorted(
             (name, node) for node, own in self.scene.containers().items() for name in own if name.startswith(services)
         )
         name, node = tasks[step.choice % len(tasks)]
-        with self.scene.outage(STREAMS, 1), self.scene.outage(["store"] if "store" in name else [], 90):
+        stopped = [] if name.startswith(REPLICATED) else [ON_VOLUMES[name.partition("_")[0]]]
+        with self.scene.outage(STREAMS, 1), self.scene.outage(stopped, 90):
             self.lab.docker(node, "kill", name)
         yield
 
@@ -126,6 +127,6 @@ class Faults:
 
     @contextlib.contextmanager
     def terminate(self, step: Step) -> Iterator[None]:
-        """Spares the volume, which would be lost."""
-        self.lab.run("replace", self.node(step, but=self.scene.home()))
+        """Spares the volumes. The operations lose_node and lose_volume do not."""
+        self.lab.run("replace", self.node(step, but=map(self.scene.home, LAST_WRITTEN)))
         yield

@@ -79,16 +79,21 @@ def not_removed(requests: Iterable[Request], outages: Sequence[Outage]) -> list[
 
 
 def wrong_verdicts(
-    requests: Sequence[Request], verdicts: Iterable[Verdict], faults: Sequence[Outage], aws_lost: Sequence[float] = ()
+    requests: Sequence[Request],
+    verdicts: Iterable[Verdict],
+    faults: Sequence[Outage],
+    aws_lost: Sequence[float] = (),
+    steps: Sequence[float] = (),
 ) -> list[str]:
     """A stream has failed for a minute if it had a failure in each ten seconds of it.
 
-    `faults` are those of the steps. A step begins only after all streams have answered, so a minute of failures has no
-    beginning of a fault in it."""
+    `steps` are the times at which the steps began. A step begins only after all streams have answered, so a minute of
+    failures has no beginning of a step or of its fault in it."""
+    beginnings = [*steps, *(each.began for each in faults)]
     failures = [each for each in requests if each.error]
 
     def has_failed(stream: str, until: float) -> bool:
-        if any(until - FAILING_FOR < each.began <= until for each in faults):
+        if any(until - FAILING_FOR < each <= until for each in beginnings):
             return False
         starts = (until - back for back in range(10, FAILING_FOR + 1, 10))
         own = [each for each in failures if each.stream == stream]
@@ -103,8 +108,8 @@ def wrong_verdicts(
         if verdict.status == "healthy":
             if any(0 <= verdict.began - began <= REPORT_TIMEOUT for began in aws_lost):
                 continue
-            # It must still be failing. What a later fault breaks does not show that.
-            soon = min([verdict.ended + 10, *(each.began for each in faults if each.began > verdict.ended)])
+            # It must still be failing. What a later step breaks does not show that.
+            soon = min([verdict.ended + 10, *(each for each in beginnings if each > verdict.ended)])
             streams = sorted({each.stream for each in failures if verdict.ended <= each.ended < soon})
             wrong += [
                 f"{clock(verdict.began)} status is healthy, and {stream} has failed for a minute"

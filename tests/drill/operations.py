@@ -7,10 +7,11 @@ import shutil
 import time
 from typing import Any
 
+import advice
 from judges import Outage
 from plan import BROKEN, Step
 from polling import until
-from scene import Scene, Violation
+from scene import LAST_WRITTEN, ON_VOLUMES, STREAMS_OF, WRITES_OF, Scene, Violation
 
 STILL_RUNNING = 2
 
@@ -21,7 +22,7 @@ class Operations:
         self.numbers = itertools.count(2)
         self.good = {"notes": ["1"], "shop": ["1"]}  # the versions that have run, in the order of their deploys
         self.running = {"notes": "1", "shop": "1"}
-        self.backup: tuple[str, float] | None = None  # the last one, and when it began
+        self.backups: dict[str, tuple[str, float]] = {}  # each application's last one, and when it began
 
     def check(self, step: Step, code: int, expected: int) -> None:
         """During a fault, a good command may fail or stop waiting."""
@@ -74,7 +75,7 @@ class Operations:
         self.change(step, app, self.running[app], 0, "restart", app)
 
     def maintenance(self, step: Step) -> None:
-        with self.scene.outage(["shop"], 0, is_removal=True):
+        with self.scene.outage(STREAMS_OF["shop"], 0, is_removal=True):
             code = self.scene.terrace("apps", "maintenance", "shop", "on")[0]
             self.check(step, code, 0)
             if code == 0 and not step.fault and any(self.scene.get("shop", "") for _ in range(10)):
@@ -102,7 +103,7 @@ class Operations:
         )
 
     def remove_and_deploy(self, step: Step) -> None:
-        with self.scene.outage(["shop"], 15, is_removal=True):
+        with self.scene.outage(STREAMS_OF["shop"], 15, is_removal=True):
             self.check(step, self.scene.terrace("apps", "remove", "-auto-approve", "shop")[0], 0)
             version, folder = self.new_version("shop")
             while self.change(step, "shop", version, 0, "deploy", folder) != 0:
@@ -110,12 +111,36 @@ class Operations:
 
     def roll(self, step: Step) -> None:
         role = ("etcd", "worker")[step.choice % 2]
-        with self.scene.outage(["store"] if role == "worker" else [], 90 if step.fault else 0):
+        with self.scene.outage(ON_VOLUMES.values() if role == "worker" else [], 90 if step.fault else 0):
             self.check(step, self.scene.terrace("roll", "-auto-approve", "-all", role)[0], 0)
 
+    def some_home(self, step: Step) -> str:
+        return self.scene.home(list(LAST_WRITTEN)[step.choice // 13 % len(LAST_WRITTEN)])
+
+    def lose_volume(self, step: Step) -> None:
+        self.terminate(step, self.some_home(step))
+
+    def lose_node(self, step: Step) -> None:
+        names = sorted(set(self.scene.lab.all_nodes()) - {self.scene.home("notes_data")})
+        self.terminate(step, names[step.choice // 7 % len(names)])
+
+    def terminate(self, step: Step, node: str) -> None:
+        """Follows the advice of `status`. Only the writes since the last backup may be lost."""
+        apps, history = self.scene.apps_on(node), self.scene.history
+        for app in apps:
+            self.back_up(step, app)
+        history.faults.append(fault := Outage([], time.time()))
+        with self.scene.outage([stream for app in apps for stream in STREAMS_OF[app]], 20):
+            self.scene.lab.run("replace", node)
+            for app in apps:
+                advice.in_lab(self.scene.lab).run("app_volume_lost", f"terrace apps restore {app}")
+                history.undone.append(Outage(WRITES_OF[app], self.backups[app][1], time.time()))
+        fault.ended = time.time()
+
     def move(self, step: Step) -> None:
-        instance = self.scene.lab.nodes("worker")[self.scene.home()]["id"]
-        with self.scene.outage(["store"], 90 if step.fault else 0):
+        home = self.some_home(step)
+        instance = self.scene.lab.nodes("worker")[home]["id"]
+        with self.scene.outage(self.scene.streams_on(home), 90 if step.fault else 0):
             self.check(step, self.scene.terrace("autorepair", "replace", "-auto-approve", instance)[0], 0)
             self.until_no_job_runs()
 
@@ -144,33 +169,34 @@ class Operations:
             raise Violation(f"the exit code is 0, and the job is {job}")
         return job
 
-    def back_up(self, step: Step) -> None:
-        began = time.time()
-        with self.scene.outage(["store"], 0):
-            job = self.data_job(step, "backup", "notes")
+    def back_up(self, step: Step, app: str = "") -> None:
+        app, began = app or step.app, time.time()
+        with self.scene.outage([ON_VOLUMES[app]], 0):
+            job = self.data_job(step, "backup", app)
         if "backup" in job:
-            self.backup = job["backup"], began
+            self.backups[app] = job["backup"], began
 
     def restore(self, step: Step) -> None:
         """An incomplete restore is repeated, as its message says."""
-        if self.backup is None:
+        if step.app not in self.backups:
             self.back_up(step)
-        if self.backup is None:
+        if step.app not in self.backups:
             return
-        backup, began = self.backup
-        words = "restore", "-auto-approve", "notes", backup
-        with self.scene.outage(["notes", "slow", "rds", "store", "live"], 90 if step.fault else 20):
+        backup, began = self.backups[step.app]
+        words = "restore", "-auto-approve", step.app, backup
+        with self.scene.outage(STREAMS_OF[step.app], 90 if step.fault else 20):
             jobs = [self.data_job(step, *words, killed_after=(0, 0, 0.2, 1, 5, 15)[step.choice % 6])]
             while jobs[-1].get("replaced") and jobs[-1]["state"] == "failed":
                 jobs.append(self.data_job(step, *words))
         if any(each.get("replaced") for each in jobs):
-            self.scene.history.undone.append(Outage(["rds", "store"], began, time.time()))
-            self.backup = None if step.choice % 2 else self.backup
+            self.scene.history.undone.append(Outage(WRITES_OF[step.app], began, time.time()))
+            if step.choice % 2:
+                del self.backups[step.app]
 
     def reboot(self, step: Step) -> None:
         nodes = self.scene.lab.all_nodes()
         name = sorted(nodes)[step.choice % len(nodes)]
-        with self.scene.outage(["store"] if name == self.scene.home() else [], 90):
+        with self.scene.outage(self.scene.streams_on(name), 90):
             self.scene.lab.run("reboot", name)
             boots = nodes[name]["boots"]
             until(f"{name} has rebooted", lambda: self.scene.lab.all_nodes().get(name, {}).get("boots") != boots, 600)

@@ -9,7 +9,7 @@ OPERATIONS = (
     *("rollback", "scale", "good_secret", "bad_secret", "rotate", "run", "remove_and_deploy"),
     *("roll", "reboot", "resize", "deploy_from_two_clones", "kill_and_repeat_a_deploy"),
 )
-DATA_OPERATIONS = ("back_up", "restore", "move")
+DATA_OPERATIONS = ("back_up", "restore", "move", "lose_volume")
 UPKEEP_OPERATIONS = ("restart", "maintenance")
 FAULTS = (
     *("power_cut", "cut_network", "freeze_docker") * 2,
@@ -23,6 +23,11 @@ class Step:
     fault: str | None
     choice: int  # picks the node, the application or the kind of failure
     seconds: int  # of the fault
+
+    @property
+    def app(self) -> str:
+        """Returns the application of a backup or a restore."""
+        return ("notes", "shop", "shop")[self.choice // 13 % 3]
 
     def __str__(self) -> str:
         parts = [self.operation, self.fault and f"{self.fault} ({self.seconds} s)"]
@@ -49,5 +54,7 @@ def plan_of(seed: int, count: int, only_data: bool = False) -> Plan:
             parts = upkeep_dice.choice(UPKEEP_OPERATIONS), parts[1]
         if only_data or data_dice.random() < 0.15:
             parts = data_dice.choice(DATA_OPERATIONS), data_dice.choice((None, fault, fault, fault))
+        if parts == (None, "terminate") or parts[0] == "lose_volume":  # the operator's backup must come first
+            parts = parts[0] or "lose_node", None
         steps.append(Step(*parts, dice.randrange(1 << 16), dice.choice((5, 10, 20, 40, 40, 120))))
     return Plan(members, workers, tuple(steps))

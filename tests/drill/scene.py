@@ -11,13 +11,17 @@ from collections.abc import Collection, Iterator
 
 import applications
 import notes_app
-import public_shop
 import swarm
+import uploads_site
 from judges import Outage, Request, Settled, Verdict
 from plan import Plan
 from polling import until
 
-STREAMS = ("notes", "slow", "rds", "store", "live", "shop")
+STREAMS = ("notes", "slow", "rds", "store", "live", "shop", "uploads")
+STREAMS_OF = {"notes": STREAMS[:5], "shop": STREAMS[5:]}
+WRITES_OF = {"notes": ("rds", "store"), "shop": ("uploads",)}
+ON_VOLUMES = {"notes": "store", "shop": "uploads"}  # the stream that needs each application's volumes
+LAST_WRITTEN = {"notes_data": "writers", "shop_uploads": ".", "shop_db": "db"}  # in each volume
 COMPOSE = {"notes": applications.notes, "shop": applications.shop}
 REPLICATED = ("notes_web", "notes_live", "shop_web")
 
@@ -32,6 +36,7 @@ class History:
     faults: list[Outage] = dataclasses.field(default_factory=list)
     undone: list[Outage] = dataclasses.field(default_factory=list)  # from a backup to its restore
     aws_lost: list[float] = dataclasses.field(default_factory=list)  # when
+    steps: list[float] = dataclasses.field(default_factory=list)  # when each began
     verdicts: list[Verdict] = dataclasses.field(default_factory=list)
     settled: list[Settled] = dataclasses.field(default_factory=list)
     commands: list[str] = dataclasses.field(default_factory=list)  # with their output
@@ -42,7 +47,7 @@ class Scene:
         self.plan, self.history = plan, History()
         self.folder = pathlib.Path(cleanups.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
         sizes = f"-size={plan.members}", f"-workers={plan.workers}"
-        image = public_shop.save_image(self.folder)
+        image = uploads_site.save_image(self.folder)
         self.lab = swarm.Swarm(*sizes, "-https", "-applications", "-backups", f"-preload={image}")
         cleanups.callback(self.lab.close)
         self.lab.timeout = 1200  # beyond every command's own limit
@@ -63,6 +68,7 @@ class Scene:
             self.must("apps", "deploy", self.write(app, "1"))
             self.settle(app, "1")
         until("the applications answer", lambda: self.stored("store") is not None and self.get("shop", "") == "up")
+        until("the site answers", lambda: self.get("upload", "") == self.get("files", "") == "up")
         clients, harness = pathlib.Path(__file__).with_name("clients.py"), pathlib.Path(swarm.__file__).parent
         self.lab.start_asking("clients", "env", f"PYTHONPATH={harness}", sys.executable, str(clients), str(self.record))
 
@@ -125,6 +131,9 @@ class Scene:
         return self.lab.run("exec", "curl", "-fsm10", f"https://{host}.lab.localhost/{path}", expect=None)
 
     def stored(self, database: str) -> set[int] | None:
+        if database == "uploads":
+            files, rows = (set(self.get("files", f"cgi-bin/{each}").split()) for each in ("list", "rows"))
+            return set(map(int, files & rows))
         answer = self.get("notes", database)
         return set(json.loads(answer)) if answer else None
 
@@ -156,14 +165,23 @@ class Scene:
         counts = {each: sum(any(name.startswith(f"{each}.") for name in own) for own in places) for each in REPLICATED}
         return [service for service, count in counts.items() if count < 2]
 
-    def home(self) -> str:
+    def home(self, volume: str) -> str:
         """Returns the worker with the volume's latest copy."""
 
         def find() -> str | None:
-            logs, workers = self.logs_of_writers(), self.lab.nodes("worker")
-            with contextlib.suppress(FileNotFoundError, ValueError):  # a move or a restore is replacing the log
-                own = {name: logs[each["id"]] for name, each in workers.items() if each["id"] in logs}
-                return max(own, key=lambda name: own[name].stat().st_mtime)
-            return None
+            times = {}
+            for name, each in self.lab.nodes("worker").items():
+                folder = self.as_mounted() / f"nodes/{each['id']}/disk/var/lib/docker/volumes/{volume}/_data"
+                with contextlib.suppress(FileNotFoundError):  # a move or a restore may be replacing its files
+                    if any(folder.iterdir()):
+                        times[name] = (folder / LAST_WRITTEN[volume]).stat().st_mtime
+            return max(times, key=lambda name: times[name], default=None)
 
-        return str(until("a worker has the volume", find))
+        return str(until(f"a worker has {volume}", find))
+
+    def apps_on(self, node: str) -> list[str]:
+        """Returns the applications that have a volume on the node."""
+        return sorted({volume.partition("_")[0] for volume in LAST_WRITTEN if self.home(volume) == node})
+
+    def streams_on(self, node: str) -> list[str]:
+        return [ON_VOLUMES[app] for app in self.apps_on(node)]

@@ -16,13 +16,12 @@ cat >/dev/null
 sleep 0.2
 printf 'Content-Length: %s\\r\\n\\r\\nversion %s' $((8 + ${#VERSION})) "$VERSION"
 """
+FILES = {"www/cgi-bin/slow": SLOW, "www/index.html": b"up"}
 
 
 def save_image(folder: pathlib.Path) -> pathlib.Path:
     programs = ["sh", "sleep", "cat", "httpd", "wget"]
-    return swarm.save_image(
-        folder / "shop.tar", "shop:1", programs, {"www/cgi-bin/slow": SLOW, "www/index.html": b"up"}
-    )
+    return swarm.save_image(folder / "shop.tar", "shop:1", programs, FILES)
 
 
 @contextlib.contextmanager

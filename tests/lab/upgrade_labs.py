@@ -76,7 +76,7 @@ class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
         self.old = str(releases.terrace(release) / "terrace")
         for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
-        super().__init__("-empty")
+        super().__init__("-empty", "-backups")
 
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
@@ -147,7 +147,7 @@ class UpgradeCase(lab.LabCase):
         print(f"{len(written)} acknowledged writes are there", flush=True)
 
 
-class FromTheLastRelease(UpgradeCase):
+class DatabaseCase(UpgradeCase):
     def deploy_database(self, program: str, **settings: object) -> None:
         folder = pathlib.Path(self.one.folder.name, "db")
         folder.mkdir(exist_ok=True)
@@ -156,8 +156,45 @@ class FromTheLastRelease(UpgradeCase):
         (folder / "compose.yaml").write_text(json.dumps({"services": {"db": service}, "volumes": {"data": {}}}))
         self.one.run("exec", program, "apps", "deploy", str(folder))
 
+    def roll_workers(self, *flags: str) -> None:
+        one = self.one
+        with self.nothing_lost(keeps_tasks=False):
+            one.terrace("roll", "-auto-approve", *flags, "worker")
+        self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
+        one.terrace("plan", "-detailed-exitcode", "worker")
+        answered, failed = one.answers()
+        self.assertEqual(failed, [], f"{answered} requests were answered")
+        self.assertGreater(answered, 100)
+
+
+class FromTheLastRelease(DatabaseCase):
+    def in_volume(self, script: str) -> str:
+        return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
+
     def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
         self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
+        one = self.one
+        self.deploy_database(one.old)
+        self.in_volume("echo saved >mark")
+        one.run("exec", one.old, "apps", "backup", "db")
+        self.in_volume("echo later >mark")
+        self.upgrade()
+        with self.nothing_lost():
+            one.terrace("roll", "-auto-approve", "etcd")
+            self.deploy_database("terrace")
+        (copy,) = json.loads(one.terrace("apps", "volumes", "-json"))["volumes"]
+        self.assertEqual((copy["state"], copy["services"], "backed_up" in copy), ("in-use", ["db"], True))
+        self.assertIn("db_data", one.run("exec", one.old, "roll", "-dry-run", "-all", "worker"))
+
+        self.roll_workers()
+        self.assertEqual(self.in_volume("cat mark"), "later\n")
+        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
+        self.assertEqual(self.in_volume("cat mark"), "saved\n")
+
+
+class FromBeforeLocks(DatabaseCase):
+    def test_a_deploy_adds_the_lock(self) -> None:
+        self.create("9173c602", releases.etcd_version("9173c602"), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.upgrade()
@@ -171,15 +208,8 @@ class FromTheLastRelease(UpgradeCase):
         self.deploy_database("terrace")
         self.assertNotIn("Deploy db again", one.terrace("apps"))
         self.assertIn("/udp", one.docker(max(one.nodes("worker")), "ps", "--filter=name=db_db"))
-
         one.terrace("apps", "remove", "-auto-approve", "db")
-        with self.nothing_lost(keeps_tasks=False):
-            one.terrace("roll", "-auto-approve", "-allow-data-loss", "worker")
-        self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
-        one.terrace("plan", "-detailed-exitcode", "worker")
-        answered, failed = one.answers()
-        self.assertEqual(failed, [], f"{answered} requests were answered")
-        self.assertGreater(answered, 100)
+        self.roll_workers("-allow-data-loss")
 
 
 class FromTheRelease(UpgradeCase):

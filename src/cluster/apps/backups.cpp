@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "cluster/data_requests.h"
-#include "cluster/edits/node_volumes.h"
 #include "cluster/wait.h"
 #include "node/apps/compat/compose.h"
 #include "node/apps/data/backup_bucket.h"
@@ -73,39 +72,24 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
     TRY(apps.report_of(report, app));
   }
   for (const VolumeReport& volume : report.data.value().volumes) {
-    if (volume.app == app && !volume.is_supported && kind == DataJobKind::kBackup)
+    if (volume.app != app || kind != DataJobKind::kBackup) continue;
+    if (volume.is_found) {
+      apps.reporter.caution(fmt::format("{} on {} is not backed up, because terrace has not placed it there.",
+                                        volume.name, volume.instance));
+    } else if (!volume.is_supported) {
       apps.reporter.caution(volume.name + " is not backed up, because it is not a volume with a fixed name.");
+    } else if (volume.is_tied) {
+      apps.reporter.caution(volume.name +
+                            " can be restored only while no other application or global service uses it.");
+    }
+  }
+  if (const AppReport* deployed = find_app(report, app); deployed != nullptr && kind == DataJobKind::kBackup) {
+    for (const ServiceView& each : deployed->services) {
+      if (each.warnings.contains(warning_code::kImageVolume))
+        apps.reporter.caution(each.warnings.at(warning_code::kImageVolume));
+    }
   }
   return request_data_job(apps.cluster, {kind, app});
-}
-
-Result<std::string> request_deletion(Apps& apps, const std::string& volume, Consent consent) {
-  std::vector<VolumeReport> copies = all_volumes(TRY(data_report(apps, false)));
-  std::erase_if(copies, [&](const VolumeReport& each) { return each.name != volume; });
-  if (copies.empty()) return refuse("There is no volume " + volume, "To list them, run \"terrace apps volumes\".");
-  const VolumeReport& first = copies.front();
-  if (!first.is_supported)
-    return refuse(volume + " can't be deleted by this command",
-                  fmt::format("It is a bind mount, or no application's service had it last. Delete it on its node: "
-                              "\"terrace ssh {}\".",
-                              first.instance));
-  const bool is_lost = std::ranges::any_of(copies, &VolumeReport::is_lost);
-  if (!is_lost && first.is_used)
-    return refuse(fmt::format("{} uses {}", first.app, volume),
-                  fmt::format("Scale its services to 0, or run \"terrace apps remove {}\".", first.app));
-  NodeVolumes volumes;
-  for (const VolumeReport& each : copies) {
-    if (each.is_lost == is_lost) volumes[each.instance].insert(volume);
-  }
-  const std::string what = is_lost
-                               ? "Its node is gone. The tasks that wait for a restore then start with an empty volume."
-                               : "This deletes its files:\n" + volume_lines(volumes) + "Its backups stay.";
-  if (consent.auto_approve && !consent.allow_data_loss)
-    return refuse(fmt::format("Deleting {} needs -allow-data-loss", volume), what + " Nothing was changed.");
-  if (!consent.auto_approve)
-    TRY(apps.reporter.confirm({"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, first.app),
-                               what, apps.cluster.values.name}));
-  return request_data_job(apps.cluster, {.kind = DataJobKind::kDelete, .app = first.app, .volume = volume});
 }
 
 Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout) {
@@ -129,19 +113,6 @@ Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration
   });
   if (!waited.ok()) return Failure{waited.error()};
   return last;
-}
-
-std::vector<VolumeReport> all_volumes(const AppsReport& report) {
-  const DataReport data = report.data.value_or(DataReport());
-  std::vector<VolumeReport> volumes = data.volumes;
-  NodeVolumes known = data.obsolete;
-  for (const VolumeReport& each : volumes) known[each.instance].insert(each.name);
-  for (const auto& [instance, names] : report.volumes.value_or(NodeVolumes())) {
-    for (const std::string& name : names) {
-      if (!known[instance].contains(name)) volumes.push_back({name, "", instance});
-    }
-  }
-  return volumes;
 }
 
 }  // namespace terrace::cluster

@@ -1,11 +1,10 @@
-// An application's backups and volumes: lists them, and has the swarm leader take a backup or delete a volume.
+// An application's backups: lists them, has the swarm leader take one, and waits for its jobs.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "cluster/apps/apps.h"
-#include "cluster/edits/data_loss.h"
 
 namespace terrace::cluster {
 
@@ -26,15 +25,11 @@ Result<std::vector<AppBackup>> list_backups(const Apps& apps, const std::string&
 // Returns a recent report that has AppsReport::data. With `needs_backups`, fails unless the cluster takes them.
 Result<AppsReport> data_report(const Apps& apps, bool needs_backups);
 
-// These return the ID of the job. `kind` is a backup or a check.
+// Returns the ID of the job. `kind` is a backup or a check.
 Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKind kind);
-Result<std::string> request_deletion(Apps& apps, const std::string& volume, Consent consent);
 
 // Reports each step, and returns the job once it has ended. After kTimeout and kInterrupted it continues in the
 // cluster.
 Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout);
-
-// Returns all volumes and writable bind mounts, also those that belong to no service of an application any more.
-std::vector<VolumeReport> all_volumes(const AppsReport& report);
 
 }  // namespace terrace::cluster

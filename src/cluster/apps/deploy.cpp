@@ -12,6 +12,7 @@
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/versions/changes.h"
+#include "node/apps/volumes/users.h"
 
 namespace terrace::cluster {
 
@@ -35,6 +36,9 @@ class DeployChecks {
     TRY(check_ports());
     TRY(check_lost_listing());
     TRY(check_hosts());
+    TRY(check_replicas());
+    TRY(check_volumes_of_others());
+    warn_of_image_volumes();
     TRY(check_against_running());
     TRY(check_stored_secrets());
     return find_changed_secrets();
@@ -102,6 +106,62 @@ class DeployChecks {
       return agent_too_old("the paths, redirects and timeouts of terrace.https");
     TRY(checked(node::check_hosts_are_free(app_.name, composition, owners_of_hosts(report_))));
     return apps_.settings() ? checked(node::check_certificate(composition, apps_.settings()->https)) : Status<>();
+  }
+
+  // Compose shares a volume that two projects name alike. But one service that is deployed twice would corrupt it.
+  Status<> check_volumes_of_others() {
+    if (!report_.data) return {};
+    const std::vector<VolumeReport>& copies = report_.data->volumes;
+    const nlohmann::json& document = app_.package.composition.document;
+    std::set<std::string> added;
+    for (const auto& [key, definition] : object_at(document, "volumes").items()) {
+      if (!flag_at(definition, "external")) added.insert(node::docker_name(app_.name, key, definition));
+    }
+    for (const VolumeReport& copy : copies) {
+      if (copy.app == app_.name && !copy.services.empty()) added.erase(copy.name);
+    }
+    for (const node::VolumeUser& user : node::users_in(document, app_.name, {})) {
+      for (const VolumeReport& copy : copies) {
+        if (copy.app == app_.name || !copy.is_used || !added.contains(copy.name) || !user.volumes.contains(copy.name))
+          continue;
+        const std::string what = fmt::format("{} would share {} with {}", user.name, copy.name, copy.app);
+        const char* advice = "Give the volume another name. If both are to have the same files, declare it external.";
+        if (copy.services.contains(user.name)) return refuse(what, advice);
+        apps_.reporter.caution(app_.package.warnings.emplace_back(what + ". " + advice));
+      }
+    }
+    return {};
+  }
+
+  void warn_of_image_volumes() {
+    const AppReport* app = find_app(report_, app_.name);
+    if (app == nullptr) return;
+    for (const ServiceView& each : app->services) {
+      if (each.warnings.contains(warning_code::kImageVolume))
+        apps_.reporter.caution(app_.package.warnings.emplace_back(each.warnings.at(warning_code::kImageVolume)));
+    }
+  }
+
+  // The warnings of the files don't know the scales.
+  Status<> check_replicas() {
+    const nlohmann::json& document = app_.package.composition.document;
+    const node::VolumeUsers written = node::users_in(document, app_.name, {});
+    for (node::VolumeUser& user :
+         node::users_in(document, app_.name, desired_.is_removed ? Scales() : desired_.scales)) {
+      if (user.is_colocated && !report_.time.empty() && !report_.features.contains(feature::kVolumeCopies))
+        return agent_too_old(std::string("the label ") + compose::kColocateLabel);
+      std::erase_if(user.volumes, std::not_fn(node::is_named_volume));
+      if (user.volumes.empty() || user.wanted_nodes() == 1 || node::find_user(written, user.name)->wanted_nodes() > 1)
+        continue;
+      apps_.reporter.caution(
+          app_.package.warnings.emplace_back(compose::separate_copies_warning(user.name, user.volumes)));
+    }
+    if (!report_.time.empty() && !report_.features.contains(feature::kVolumeCopies) &&
+        node::groups_of(written).size() < written.size())
+      apps_.reporter.caution(
+          "The swarm leader's agent is too old to place services together that share a volume. Run \"terrace roll "
+          "etcd\".");
+    return {};
   }
 
   // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to
@@ -332,6 +392,12 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
     if (TRY(find_service(report, service))->phase == ServicePhase::kIdle && count)
       return refuse(fmt::format("{} of {} can't be scaled", service, app),
                     "It is a migration or has a schedule, and each of its runs is one task.");
+    const ServiceView& scaled = *TRY(find_service(report, service));
+    if (scaled.separate_volumes.empty()) continue;
+    if (count > 1U) apps.reporter.caution(compose::separate_copies_warning(service, scaled.separate_volumes));
+    if (count > 0U && count < scaled.containers.size())
+      apps.reporter.note(service +
+                         " keeps its first copies. \"terrace apps volumes\" lists those that are no longer used.");
   }
   std::vector<std::string> words;
   for (const auto& [service, count] : changes)

@@ -96,6 +96,7 @@ class RequestWait {
   void show_services(const AppReport& app) {
     waiting_.clear();
     if (app.state == "removing") return;
+    if (!app.waiting.empty()) say_once(app.waiting, "Waiting: " + app.waiting);
     if (app.state == "deploying" && !app.failed.empty())
       say_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
@@ -145,7 +146,11 @@ void report_success(Reporter& reporter, const AppReport& app) {
           fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
                       "during the deploy. Each node runs the image that it finds under that tag.",
                       each.image));
-    if (each.warnings.contains(warning_code::kNoServers)) warnings.insert(each.warnings.at(warning_code::kNoServers));
+    using namespace warning_code;
+    for (const char* code : {kNoServers, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
+      if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
+    }
+    if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
     if (each.phase != ServicePhase::kDone && each.running < each.desired)
       warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
                                   each.why.empty() ? "." : ": ", each.why));
@@ -162,6 +167,7 @@ std::string state_after_failure(const AppReport& app, const std::string& secret)
   if (app.state == "rolled back") return fmt::format("{} is back at version {}.", app.name, app.version);
   if (app.failed != app.version)
     return fmt::format("{} is at version {}, which does not run either.", app.name, app.version);
+  if (app.services.empty()) return "None of its services was created.";
   return "There is no other version to roll back to, so this version stays deployed.";
 }
 
@@ -195,6 +201,9 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
     report_success(apps.reporter, app);
     return {};
   }
+  if (!app.missing_volumes.empty())
+    return refuse(fmt::format("{} would start without its data", app.name),
+                  fmt::format("Version {} was not deployed: {}", app.failed, app.why));
   const Run* migration = failed_migration(app);
   if (migration != nullptr && shows_output)
     report_output(apps, app.name, migration->version, migration->service, [&](const LogSources& sources) {
@@ -214,7 +223,8 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
       Error::kOther,
       secret.empty() ? fmt::format("Version {} of {} failed", app.failed, app.name)
                      : fmt::format("Failed to deploy the new value of {} to {}", secret, app.name),
-      fmt::format("{}{} For details, run \"terrace apps logs {}\".", why, state_after_failure(app, secret), app.name));
+      why + state_after_failure(app, secret) +
+          (app.services.empty() ? "" : fmt::format(" For details, run \"terrace apps logs {}\".", app.name)));
 }
 
 void report_last_failure(Apps& apps, const AppReport& app) {

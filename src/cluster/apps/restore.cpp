@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include "base/age.h"
@@ -14,10 +15,11 @@
 #include "compose/files.h"
 #include "node/apps/data/backup_bucket.h"
 #include "node/apps/data/backup_keys.h"
-#include "node/apps/data/data_plans.h"
+#include "node/apps/data/restored_copies.h"
 #include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
+#include "node/apps/volumes/copies.h"
 #include "pki/encryption.h"
 
 namespace terrace::cluster {
@@ -62,12 +64,17 @@ class Restore {
     TRY(apps_.read_settings());
     TRY(check_target());
     TRY(find_password());
-    if (deployed() == nullptr) TRY(read_application());
+    if (deployed() == nullptr || target_ != backup_.app)
+      application_ =
+          TRY(apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_)));
+    TRY(deployed() == nullptr ? check_application() : read_running_version());
+    TRY(match_copies());
     TRY(approve());
     TRY(copy_backup());
     if (is_unsealed_) TRY(import_password());
     DataRequest request{
         .kind = DataJobKind::kRestore, .app = target_, .source = backup_, .skips_backup = options_.skips_backup};
+    if (knows_copies()) request.copies = copies_;
     if (deployed() == nullptr) TRY(store_application(request));
     return request_data_job(cluster_, std::move(request), job_id());
   }
@@ -75,8 +82,11 @@ class Restore {
  private:
   const AppReport* deployed() const {
     const AppReport* app = find_app(report_, target_);
-    return app == nullptr || app->state == "removing" ? nullptr : app;
+    if (app == nullptr || app->state == "removing") return nullptr;
+    return app->state == "failed" && app->services.empty() && knows_copies() ? nullptr : app;
   }
+
+  bool knows_copies() const { return report_.features.contains(feature::kVolumeCopies); }
 
   // A command that is repeated before the leader has reported its job gets the same ID, and so no second restore.
   std::string job_id() const {
@@ -90,11 +100,6 @@ class Restore {
   }
 
   Status<> check_target() const {
-    for (const std::string& volume : backup_.volumes()) {
-      if (node::renamed_volume(volume, backup_.app, target_).empty())
-        return refuse(fmt::format("The volume {} can't be copied into {}", volume, target_),
-                      "It has a name of its own, so both applications would use the same volume.");
-    }
     const ListedApp* listed = apps_.listed(target_);
     if (!backup_.database || (listed != nullptr && listed->database)) return {};
     return refuse(
@@ -164,9 +169,7 @@ class Restore {
     version.architectures.reset();
   }
 
-  Status<> read_application() {
-    application_ =
-        TRY(apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_)));
+  Status<> check_application() {
     use_own_images();
     composition_ = TRY(checked(node::read_composition(target_, application_.version.files, apps_.variables(target_))));
     Status<AppProblem> fits = node::check_hosts_are_free(target_, composition_, owners_of_hosts(report_));
@@ -185,8 +188,9 @@ class Restore {
                              backup_.app, age_text(backup_.time, whole_seconds(cluster_.aws_time())), backup_.version,
                              contents_of(backup_), size_text(backup_.bytes())));
     std::vector<std::string> replaced;
-    for (const std::string& each : backup_.volumes())
-      TRY(show_volume(node::renamed_volume(each, backup_.app, target_), replaced));
+    replaced.reserve(copies_.size() + 1);
+    for (const RestoredCopy& each : copies_) replaced.push_back(replaced_text(each));
+    show_what_stays();
     if (backup_.database) replaced.push_back("the database " + target_);
     if (deployed() == nullptr) {
       reporter.say(fmt::format(
@@ -210,28 +214,77 @@ class Restore {
     return {};
   }
 
-  // Adds a line for each copy of the volume that the restore replaces.
-  Status<> show_volume(const std::string& name, std::vector<std::string>& lines) {
-    const size_t before = lines.size();
-    for (const VolumeReport& each : report_.data.value().volumes) {
-      if (each.name != name) continue;
-      if (each.app != target_)
-        return refuse(fmt::format("The application {} also has {}", each.app, name),
-                      "A restore touches only one application.");
-      lines.push_back(fmt::format("{} {} {}{}", name, each.is_lost ? "that was on" : "on", each.instance,
-                                  each.bytes ? " (" + size_text(*each.bytes) + ")" : ""));
-    }
-    if (lines.size() > before || deployed() == nullptr) return {};
+  Status<> read_running_version() {
     const std::optional<node::StoredVersion> stored = TRY(apps_.read_version(target_, deployed()->version));
-    const node::Composition running = TRY(checked(node::read_composition(
-        target_, stored.value_or(node::StoredVersion()).version.files, apps_.variables(target_))));
-    for (const nlohmann::json& service : object_at(running.document, "services")) {
-      if (lines.size() == before && node::data_mounts_in(target_, running.document, service).contains(name))
-        lines.push_back(name + ", which is new");
-    }
-    if (lines.size() == before)
-      apps_.reporter.caution(name + " is left out, because no service of this version mounts it.");
+    if (!stored)
+      return Failure{action_failed("Reading version " + deployed()->version, "it is missing or damaged in the bucket")};
+    composition_ = TRY(checked(node::read_composition(target_, stored->version.files, apps_.variables(target_))));
     return {};
+  }
+
+  Status<> match_copies() {
+    const Scales& scales = deployed() == nullptr ? application_.scales : deployed()->scales;
+    present_ = {target_,
+                node::users_in(composition_.document, target_, scales),
+                report_.data.value().volumes,
+                {},
+                options_.node};
+    for (VolumeReport& each : present_.volumes) {
+      if (each.id.empty()) each.id = node::copy_id(each.name, each.instance);
+    }
+    if (target_ != backup_.app) {
+      const node::Composition source =
+          TRY(checked(node::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
+      present_.names =
+          TRY(node::names_in_copy(backup_.app, source.document, target_, composition_.document, deployed() != nullptr));
+    }
+    copies_ = TRY(node::match_copies(backup_, present_));
+    for (const RestoredCopy& copy : copies_) {
+      const bool is_plain =
+          options_.node.empty() && copy.name == node::renamed_volume(copy.source, backup_.app, target_);
+      if (!is_plain && !knows_copies()) return agent_too_old("this restore");
+      for (const VolumeReport& each : present_.volumes) {
+        if (each.name == copy.name && (each.app == target_ ? each.is_tied : each.is_used))
+          return refuse("Another application or a global service uses " + copy.name,
+                        "A restore can't stop it. Remove it for the time of the restore.");
+      }
+    }
+    return {};
+  }
+
+  std::string replaced_text(const RestoredCopy& copy) const {
+    std::string text = copy.name + ", which is new";
+    for (const VolumeReport& each : present_.volumes) {
+      if (copy.is_new || each.app != target_ || each.id != copy.id) continue;
+      text = fmt::format("{} {} {}{}", copy.name, each.is_lost ? "that was on" : "on", each.instance,
+                         each.bytes ? " (" + size_text(*each.bytes) + ")" : "");
+      if (!each.services.empty()) text += fmt::format(", for {}", fmt::join(each.services, " and "));
+    }
+    if (node::copies_in(backup_, copy.source).size() == 1) return text;
+    return text + ", by the copy from " +
+           std::ranges::find(backup_.parts, copy.snapshot, &BackupPart::snapshot)->instance;
+  }
+
+  void show_what_stays() const {
+    for (const BackupPart& part : backup_.parts) {
+      for (const std::string& volume : part.volumes) {
+        const auto is_it = [&](const RestoredCopy& copy) {
+          return copy.source == volume && copy.snapshot == part.snapshot;
+        };
+        const std::string name = present_.names.contains(volume) ? present_.names.at(volume) : volume;
+        if (!node::volumes_of(present_.users).contains(name)) {
+          apps_.reporter.caution(volume + " is left out, because no service of this version mounts it.");
+        } else if (std::ranges::none_of(copies_, is_it)) {
+          apps_.reporter.caution(fmt::format(
+              "The copy of {0} from {1} is left out. To restore it instead, add -node={1}.", volume, part.instance));
+        }
+      }
+    }
+    for (const VolumeReport& each : present_.volumes) {
+      if (each.app == target_ && !each.services.empty() && !each.is_lost &&
+          std::ranges::count(copies_, each.id, &RestoredCopy::id) == 0)
+        apps_.reporter.caution(fmt::format("{} on {} is not restored, and keeps its data.", each.name, each.instance));
+    }
   }
 
   // Nodes read only their own cluster's bucket. The backup appears there when all else has been copied.
@@ -290,9 +343,10 @@ class Restore {
   AppsReport report_;
   std::string password_;
   bool is_unsealed_ = false;
-  // These two only for an application that is not deployed.
-  BackedUpApp application_;
-  node::Composition composition_;
+  BackedUpApp application_;        // only for another application, or one that is not deployed
+  node::Composition composition_;  // that it runs afterwards
+  node::RestoreTarget present_;
+  std::vector<RestoredCopy> copies_;
 };
 
 }  // namespace

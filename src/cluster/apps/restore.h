@@ -13,6 +13,7 @@ struct RestoreOptions {
   std::string backup = {};  // an ID, or its beginning; empty for the newest
   std::string into = {};    // another application
   std::string from = {};    // another cluster's bucket
+  std::string node = {};    // whose copy counts, of a volume with several in the backup
   std::string certs = "certs";
   bool skips_backup = false;
   bool is_approved = false;

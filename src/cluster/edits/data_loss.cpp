@@ -96,6 +96,10 @@ Status<> add_shrinking_groups(Directory& directory, const Effects& effects, Loss
       std::ranges::copy_if(group.nodes, std::back_inserter(nodes),
                            [&](const Node& node) { return std::ranges::count(smaller->leaving, node.id) > 0; });
       losses.smaller.push_back(std::move(*smaller));
+      continue;
+    }
+    for (const Node& node : group.nodes) {
+      if (!node.lifecycle.starts_with("Terminat")) losses.exposed.push_back(node.id);
     }
   }
   return {};
@@ -114,14 +118,19 @@ Result<Losses> find_losses(Directory& directory, const Effects& effects) {
   losses.volumes = TRY(volumes_on(directory.cluster(), nodes));
   // Nothing is moved off the nodes of a group that AWS chooses from, or that is destroyed.
   if (losses.volumes.empty() || !effects.moves_volumes || losses.has_shrinking_group) return losses;
-  losses.moved =
-      take_movable(losses.volumes, TRY(read_for_guard(directory.cluster(), kAppsReport, "which volumes can move")));
+  const std::optional<AppsReport> report =
+      TRY(read_for_guard(directory.cluster(), kAppsReport, "which volumes can move"));
+  losses.moved = take_movable(losses.volumes, report);
+  losses.stuck = failed_moves(losses.moved, report);
   return losses;
 }
 
-std::string move_list(const NodeVolumes& moved) {
-  return "These volumes move to other nodes. Their services stop while the last changes are copied.\n" +
-         volume_lines(moved);
+std::string move_list(const Losses& losses) {
+  std::string text = "These volumes move to other nodes. Their services stop while the last changes are copied.\n" +
+                     volume_lines(losses.moved);
+  if (losses.stuck.empty()) return text;
+  return text + "The last move of these has failed. If it fails again, -allow-data-loss deletes them.\n" +
+         volume_lines(losses.stuck);
 }
 
 std::string loss_list(const Losses& losses) {
@@ -135,7 +144,7 @@ std::string loss_list(const Losses& losses) {
 Diagnostics loss_warnings(const Losses& losses, bool destroys) {
   Diagnostics diagnostics = losses.names;
   if (!losses.vanished.empty()) diagnostics.warning("Data is gone", vanished_text(losses.vanished));
-  if (!losses.moved.empty()) diagnostics.warning("This plan moves volumes", move_list(losses.moved));
+  if (!losses.moved.empty()) diagnostics.warning("This plan moves volumes", move_list(losses));
   if (!losses.deletes_data()) return diagnostics;
   const std::string advice = destroys ? "" : keeping_advice(losses.objects);
   diagnostics.warning("This plan deletes data",
@@ -159,6 +168,30 @@ Result<Losses> review_losses(Directory& directory, const Effects& effects, Conse
   if (consent.auto_approve && !consent.allow_data_loss) TRY(review_tainted_etcd(directory, real));
   TRY(require_consent(directory.values(), real, consent, "plan"));
   return losses;
+}
+
+Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances) {
+  Result<NodeVolumes> volumes = co_await read_latest_volumes(store);
+  if (!volumes.ok()) co_return Failure{volumes.error()};
+  // In a roll, a volume that was deleted with one old node starts empty on the next.
+  std::set<std::string> given_up;
+  for (const auto& [instance, names] : approved.volumes) given_up.insert(names.begin(), names.end());
+  NodeVolumes unlisted;
+  for (const std::string& instance : instances) {
+    for (const std::string& name : (*volumes)[instance]) {
+      const bool is_successor = given_up.contains(name) && !lists(approved.moved, instance, name);
+      if (!is_successor && !lists(approved.volumes, instance, name)) unlisted[instance].insert(name);
+    }
+  }
+  if (unlisted.empty()) co_return Status<>();
+  co_return refuse(
+      "A node has a volume that was not listed for deletion",
+      volume_lines(unlisted) +
+          "\nThe node was not terminated. Run the same command again, which moves the volume or asks about it.");
+}
+
+Status<> check_termination(const Cluster& cluster, const Losses& approved, const std::vector<std::string>& instances) {
+  return cluster.loop.run(check_termination(*cluster.bucket, approved, instances));
 }
 
 Question loss_question(const Values& values, const Losses& losses) {

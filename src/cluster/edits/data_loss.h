@@ -29,6 +29,8 @@ struct Losses {
   NodeVolumes moved = {};               // instead of being lost
   std::vector<SmallerGroup> smaller = {};
   Diagnostics names = {};  // warnings about zones and records
+  NodeVolumes stuck = {};  // those of `moved` that have failed to move before; -allow-data-loss covers them, too
+  std::vector<std::string> exposed = {};  // the instances that applying the plans may terminate
 
   bool deletes_data() const { return !objects.empty() || !volumes.empty(); }
   bool empty() const { return !deletes_data() && vanished.empty(); }
@@ -40,7 +42,7 @@ Result<Losses> find_losses(Directory& directory, const Effects& effects);
 // Returns the indented lines that name what is deleted.
 std::string loss_list(const Losses& losses);
 // Returns a sentence, and indented lines that name the volumes.
-std::string move_list(const NodeVolumes& moved);
+std::string move_list(const Losses& losses);
 
 // Returns the warnings that end a plan.
 Diagnostics loss_warnings(const Losses& losses, bool destroys);
@@ -57,6 +59,11 @@ Status<> require_consent(const Values& values, const Losses& losses, Consent con
 
 // Returns the losses of plans that may be applied, and otherwise why they may not.
 Result<Losses> review_losses(Directory& directory, const Effects& effects, Consent consent);
+
+// Fails if one of the instances has a volume that the operator has not given up. Call it just before they are
+// terminated.
+Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances);
+Status<> check_termination(const Cluster& cluster, const Losses& approved, const std::vector<std::string>& instances);
 
 // Returns the question for a plan with losses. Its answer is the cluster's name.
 Question loss_question(const Values& values, const Losses& losses);

@@ -20,12 +20,22 @@ Result<NodeVolumes> possible_volumes(const Cluster& cluster, const AppsReport& r
   const std::vector<RunningVersion> versions = TRY(running_versions(cluster, report));
   for (const RunningVersion& each : versions) {
     for (const nlohmann::json& service : object_at(each.composition.document, "services")) {
-      for (const std::string& name : node::data_mounts_in(each.app, each.composition.document, service)) {
+      for (const std::string& name : node::mounts_in(each.app, each.composition.document, service).volumes) {
         for (const std::string& instance : report.instances) volumes[instance].insert("perhaps " + name);
       }
     }
   }
   return volumes;
+}
+
+// The ledger has a volume before any report, and outlives a deleted one.
+void complete(NodeVolumes& volumes, const std::optional<AppsReport>& report,
+              const std::optional<VolumeLedger>& ledger) {
+  if (report && report->data) {
+    for (const auto& each : report->data->obsolete)
+      std::erase_if(volumes[each.first], [&](const std::string& name) { return each.second.contains(name); });
+  }
+  for (auto& [instance, names] : ledger.value_or(VolumeLedger()).guarded()) volumes[instance].merge(names);
 }
 
 }  // namespace
@@ -38,23 +48,41 @@ Result<NodeVolumes> volumes_on(const Cluster& cluster, const std::vector<Node>& 
   NodeVolumes volumes;
   if (report && report->volumes) volumes = *report->volumes;
   if (report && !report->volumes) volumes = TRY(possible_volumes(cluster, *report));
-  // The ledger also knows the volumes whose tasks don't run, and outlives a deleted report.
-  if (!report || !report->volumes) {
-    const std::optional<VolumeLedger> ledger = TRY(read_for_guard(cluster, kVolumeLedger, question));
-    for (auto& [instance, names] : node::volumes_by_instance(ledger.value_or(VolumeLedger()), {}))
-      volumes[instance].merge(names);
-  }
   for (auto& [instance, names] : repairs.value_or(RepairRecord()).volumes) volumes[instance].merge(names);
-  if (report && report->data) {
-    for (const auto& [instance, names] : report->data->obsolete)
-      std::erase_if(volumes[instance],
-                    [&, &obsolete = names](const std::string& name) { return obsolete.contains(name); });
-  }
+  complete(volumes, report, TRY(read_for_guard(cluster, kVolumeLedger, question)));
   NodeVolumes found;
   for (const Node& node : nodes) {
     if (!volumes[node.id].empty() && !node.lifecycle.starts_with("Terminat")) found[node.id] = volumes.at(node.id);
   }
   return found;
+}
+
+Task<Result<NodeVolumes>> read_latest_volumes(DurableStore& store) {
+  const std::string action = "Reading which nodes have volumes";
+  const Result<Stored<AppsReport>> report = unless_no_bucket(co_await kAppsReport.read(store));
+  if (!report.ok()) co_return Failure{action_failed(action, report.error())};
+  const Result<Stored<VolumeLedger>> ledger = unless_no_bucket(co_await kVolumeLedger.read(store));
+  if (!ledger.ok()) co_return Failure{action_failed(action, ledger.error())};
+  NodeVolumes volumes = report->value.value_or(AppsReport()).volumes.value_or(NodeVolumes());
+  complete(volumes, report->value, ledger->value);
+  co_return volumes;
+}
+
+NodeVolumes failed_moves(const NodeVolumes& moved, const std::optional<AppsReport>& report) {
+  NodeVolumes failed;
+  if (!report || !report->data) return failed;
+  // An ended move names the node that it was to clear. A move of one volume clears none, and older agents don't tell.
+  const bool names_nodes = report->features.contains(feature::kVolumeCopies);
+  for (const VolumeReport& each : report->data->volumes) {
+    bool has_failed = false;
+    for (const DataJobReport& job : report->data->jobs) {
+      if (job.kind == DataJobKind::kMove && job.app == each.app &&
+          (!names_nodes || job.instances.contains(each.instance)))
+        has_failed = job.state == DataJobState::kFailed;
+    }
+    if (has_failed && lists(moved, each.instance, each.name)) failed[each.instance].insert(each.name);
+  }
+  return failed;
 }
 
 NodeVolumes take_movable(NodeVolumes& volumes, const std::optional<AppsReport>& report) {

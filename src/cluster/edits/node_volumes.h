@@ -11,6 +11,16 @@ namespace terrace::cluster {
 // Returns the local volumes and writable bind mounts on `nodes`.
 Result<NodeVolumes> volumes_on(const Cluster& cluster, const std::vector<Node>& nodes);
 
+// Reads the volumes of all nodes, as far as they can have changed since volumes_on().
+Task<Result<NodeVolumes>> read_latest_volumes(DurableStore& store);
+
+inline bool lists(const NodeVolumes& volumes, const std::string& instance, const std::string& name) {
+  return volumes.contains(instance) && volumes.at(instance).contains(name);
+}
+
+// Returns those of `moved` whose application's last move has failed.
+NodeVolumes failed_moves(const NodeVolumes& moved, const std::optional<AppsReport>& report);
+
 // Takes those out of `volumes` that can move to another node, and returns them.
 NodeVolumes take_movable(NodeVolumes& volumes, const std::optional<AppsReport>& report);
 

@@ -118,13 +118,18 @@ class AppJudge {
         {warning_code::kNoServers, "is not reached by all proxies"},
         {warning_code::kOneNode, "depends on one node"},
         {warning_code::kStopped, "is stopped"},
+        {warning_code::kImageVolume, "has data outside of its volumes"},
+        {warning_code::kUnplaced, "has no node for its volumes"},
+        {warning_code::kVolumeSplit, "has a split volume"},
         {warning_code::kVolumeLost, "has lost a volume"}};
     for (const auto& [code, cause] : service.warnings) {
+      if (!causes_.insert(cause).second) continue;
       const auto known = kPredicates.find(code);
       add(Level::kWarning, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
       if (code == warning_code::kVolumeLost) problems_.back().command = "terrace apps restore " + app_.name;
+      if (service.commands.contains(code)) problems_.back().command = service.commands.at(code);
     }
-    if (!service.volume_loss.empty())
+    if (!service.volume_loss.empty() && causes_.insert(service.volume_loss).second)
       add(Level::kWarning, "app_volume_empty", "has started without its data",
           fmt::format(
               "{} If \"terrace apps backups {}\" lists a backup, you can restore it. The next deploy, rollback or "
@@ -138,6 +143,7 @@ class AppJudge {
   const AppReport& app_;
   int64_t now_s_;
   std::vector<Problem>& problems_;
+  std::set<std::string> causes_;  // the services of a volume have the same
 };
 
 // Released agents give their sentences no severity, so these beginnings are part of the report's format. Any other

@@ -123,10 +123,10 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
     return group.role != "etcd" &&
            std::ranges::any_of(group.nodes, [&](const Node& node) { return node.id != id && node.in_service(); });
   });
-  const Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}, has_target}));
+  Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}, has_target}));
   TRY(require_consent(directory.values(), losses, consent, "replacement"));
   if (!losses.empty()) directory.reporter.say("This replacement deletes data.\n" + loss_list(losses));
-  if (!losses.moved.empty()) directory.reporter.say(move_list(losses.moved));
+  if (!losses.moved.empty()) directory.reporter.say(move_list(losses));
   const std::string loss = "Its disks are deleted.";
   if (!consent.auto_approve) {
     TRY(lock.confirm({"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id),
@@ -134,8 +134,11 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
     TRY(may_change(directory));  // the question may have been open for long
     TRY(check_replaceable(directory, id));
   }
-  TRY(move_volumes_off(directory.cluster(), directory.reporter, &lock, losses, {id}, consent.allow_data_loss));
+  const bool runs_tasks = view.find(id)->role != "etcd";
+  if (runs_tasks)
+    TRY(move_volumes_off(directory.cluster(), directory.reporter, &lock, losses, {id}, consent.allow_data_loss));
   TRY(directory.reporter.check_interrupt());
+  if (runs_tasks) TRY(check_termination(directory.cluster(), losses, {id}));
   TRY(terminate_node(directory.cluster(), id, false));
   directory.reporter.say(fmt::format("{} is terminating, and its group launches a new node. {}", id, loss));
   return {};

@@ -67,8 +67,8 @@ class Roll {
     if (role_ != "etcd") volumes = TRY(effects_.volumes_on(outdated));
     const bool has_target = surge_of(view_) > 0 || view_.group.nodes.size() > 1;
     const NodeVolumes moved = has_target ? take_movable(volumes, apps_) : NodeVolumes();
-    if (has_target)
-      moves_.emplace(cluster_, reporter_, Losses{.volumes = volumes, .moved = moved}, options_.allow_data_loss);
+    losses_ = {.volumes = volumes, .moved = moved, .stuck = failed_moves(moved, apps_)};
+    if (has_target) moves_.emplace(cluster_, reporter_, losses_, options_.allow_data_loss);
     report_plan(outdated, volumes, moved);
     if (options_.dry_run) return {};
     if (outdated.empty() && step.kind == Kind::kDone) return finish();
@@ -165,12 +165,13 @@ class Roll {
                                     {"outdated", ids}};
     if (!volumes.empty()) event["volumes"] = volumes;
     if (!moved.empty()) event["moved_volumes"] = moved;
+    if (!losses_.stuck.empty()) event["stuck_volumes"] = losses_.stuck;
     if (outdated.empty())
       return reporter_.event(event, options_.dry_run ? fmt::format("All nodes of {} are up to date.", group.name) : "");
     reporter_.event(event, fmt::format("{} of {} nodes of {} {}:\n", outdated.size(), group.nodes.size(), group.name,
                                        options_.back ? "will be rolled back" : "are out of date"));
     reporter_.table(std::move(rows));
-    if (!moved.empty()) reporter_.say(move_list(moved));
+    if (!moved.empty()) reporter_.say(move_list(losses_));
     if (volumes.empty()) return;
     const char* after =
         wants_backups(cluster_.values)
@@ -247,6 +248,7 @@ class Roll {
   }
 
   Status<> terminate(const std::string& id, bool is_extra) {
+    if (role_ != "etcd") TRY(check_termination(cluster_, losses_, {id}));
     TRY(effects_.terminate(id, is_extra));
     view_.asked.push_back(id);
     if (is_extra) --view_.group.desired;
@@ -420,6 +422,7 @@ class Roll {
   RollView view_;
   std::vector<Configuration> configurations_;
   std::optional<AppsReport> apps_;
+  Losses losses_;  // that the operator has approved
   std::optional<VolumeMoves> moves_;
   RollRecord record_;
   std::optional<Launch> before_;  // of the old nodes, if it differs from the new

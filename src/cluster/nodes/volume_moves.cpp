@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cluster/data_requests.h"
+#include "cluster/edits/node_volumes.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/nodes/roll_effects.h"
 #include "cluster/wait.h"
@@ -16,13 +17,6 @@ namespace {
 constexpr Duration kMoveWaitTimeout = std::chrono::minutes(10);  // while the swarm leader works on nothing
 
 }  // namespace
-
-VolumeMoves::VolumeMoves(const Cluster& cluster, Reporter& reporter, const Losses& losses, bool may_lose)
-    : cluster_(cluster),
-      reporter_(reporter),
-      lost_(losses.volumes),
-      expects_moves_(!losses.moved.empty()),
-      may_lose_(may_lose) {}
 
 Result<std::string> VolumeMoves::follow(const DataReport& report) {
   const DataJobReport* job = find_data_job(report, job_);
@@ -36,13 +30,22 @@ Result<std::string> VolumeMoves::follow(const DataReport& report) {
     return std::string();
   }
   const std::string summary = fmt::format("Failed to move the volumes of {} from {}", request_.app, request_.instance);
-  if (!may_lose_)
+  std::set<std::string> left;
+  for (const VolumeReport& each : report.volumes) {
+    if (each.app == request_.app && each.instance == request_.instance && !each.is_lost) left.insert(each.name);
+  }
+  const auto is_approved = [&](const std::string& name) {
+    return lists(losses_.volumes, request_.instance, name) ||
+           (may_lose_ && lists(losses_.stuck, request_.instance, name));
+  };
+  if (left.empty() || !std::ranges::all_of(left, is_approved))
     return fail_with(
         Error::kOther, summary,
         fmt::format("{} The node was not terminated.\n\nFix the cause, and run the same command again. To give "
-                    "up the volumes instead, add -allow-data-loss.",
+                    "up the volumes if they fail again, run it with -allow-data-loss.",
                     job->error));
-  reporter_.warn(summary, job->error + " They are deleted with their node, because of -allow-data-loss.");
+  reporter_.warn(summary, job->error + " They are deleted with their node, as listed above.");
+  losses_.volumes[request_.instance].merge(left);
   given_up_.emplace(request_.instance, request_.app);
   return std::string();
 }
@@ -51,9 +54,10 @@ Result<std::string> VolumeMoves::step(const std::optional<AppsReport>& report,
                                       const std::vector<std::string>& instances, DataRequest where) {
   awaits_job_ = false;
   if (job_.empty() && instances.empty()) return std::string();
-  if (!expects_moves_ && job_.empty() && !(report && report->data && report->data->has_backups)) return std::string();
+  const bool expects_moves = !losses_.moved.empty();
+  if (!expects_moves && job_.empty() && !(report && report->data && report->data->has_backups)) return std::string();
   if (!report || !report->data || !is_recent_report(report->time, cluster_.aws_time()))
-    return std::string(expects_moves_ || !job_.empty() ? "the swarm leader does not report the volumes" : "");
+    return std::string(expects_moves || !job_.empty() ? "the swarm leader does not report the volumes" : "");
   const DataReport& data = *report->data;
   if (!job_.empty()) {
     if (std::string doing = TRY(follow(data)); !doing.empty()) return doing;
@@ -63,14 +67,15 @@ Result<std::string> VolumeMoves::step(const std::optional<AppsReport>& report,
     awaits_job_ = job.state == DataJobState::kActive && std::ranges::any_of(job.instances, is_leaving);
     // A job that waits for a dead node would wait for this command.
     if (awaits_job_ &&
-        !std::ranges::any_of(job.instances, [&](const std::string& each) { return lost_.contains(each); }))
+        !std::ranges::any_of(job.instances, [&](const std::string& each) { return losses_.volumes.contains(each); }))
       return job.doing;
   }
   awaits_job_ = false;
   for (const VolumeReport& volume : data.volumes) {
     if (!is_leaving(volume.instance) || volume.is_lost || given_up_.contains({volume.instance, volume.app})) continue;
     if (!volume.is_movable) {
-      if (may_lose_ || (lost_.contains(volume.instance) && lost_[volume.instance].contains(volume.name))) continue;
+      // check_termination() refuses one that was not listed at all.
+      if (!lists(losses_.moved, volume.instance, volume.name)) continue;
       return fmt::format("{} can't move from {} now", volume.name, volume.instance);
     }
     TRY(reporter_.check_interrupt());
@@ -84,9 +89,9 @@ Result<std::string> VolumeMoves::step(const std::optional<AppsReport>& report,
   return std::string();
 }
 
-Status<> move_volumes_off(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, const Losses& losses,
+Status<> move_volumes_off(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, Losses& losses,
                           const std::vector<std::string>& instances, bool may_lose) {
-  if (losses.moved.empty()) return {};
+  if (losses.moved.empty() && check_termination(cluster, losses, instances).ok()) return {};
   VolumeMoves moves(cluster, reporter, losses, may_lose);
   const DataRequest where{.app = "", .forbidden = {instances.begin(), instances.end()}};
   WaitOptions options{.timeout = kMoveWaitTimeout};
@@ -103,8 +108,7 @@ Status<> move_volumes_off(const Cluster& cluster, Reporter& reporter, ClusterLoc
   });
 }
 
-Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, const Losses& losses,
-                       bool may_lose) {
+Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, Losses& losses, bool may_lose) {
   std::vector<std::string> leaving;
   for (const SmallerGroup& each : losses.smaller)
     leaving.insert(leaving.end(), each.leaving.begin(), each.leaving.end());
@@ -116,6 +120,7 @@ Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* 
     if (each.size < each.group.min)
       TRY(cluster.call("Changing the size of " + each.group.name, "autoscaling", "UpdateAutoScalingGroup", params));
     for (const std::string& instance : each.leaving) {
+      TRY(check_termination(cluster, losses, {instance}));
       TRY(terminate_node(cluster, instance, true));
       reporter.event({{"type", "terminate"}, {"instance", instance}}, "terminating " + instance);
     }

@@ -15,8 +15,10 @@ namespace terrace::cluster {
 
 class VolumeMoves {
  public:
-  // `losses` are those that the operator has approved. With `may_lose`, a volume that fails to move is given up.
-  VolumeMoves(const Cluster& cluster, Reporter& reporter, const Losses& losses, bool may_lose);
+  // `losses` are those that the operator has approved. With `may_lose`, one of Losses::stuck that fails to move is
+  // added to them.
+  VolumeMoves(const Cluster& cluster, Reporter& reporter, Losses& losses, bool may_lose)
+      : cluster_(cluster), reporter_(reporter), losses_(losses), may_lose_(may_lose) {}
 
   // Follows the present move, and begins the next. Returns what to wait for, or an empty string once the instances may
   // be terminated. `where` has the nodes to avoid.
@@ -30,8 +32,7 @@ class VolumeMoves {
 
   const Cluster& cluster_;
   Reporter& reporter_;
-  NodeVolumes lost_;
-  bool expects_moves_;
+  Losses& losses_;
   bool may_lose_;
   std::string job_;  // its ID; empty between two moves
   DataRequest request_;
@@ -39,12 +40,11 @@ class VolumeMoves {
   bool awaits_job_ = false;
 };
 
-// Returns once the instances may be terminated. No volume moves to one of them. `lock` may be null.
-Status<> move_volumes_off(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, const Losses& losses,
+// Returns once the instances have no volume left that can move. No volume moves to one of them. `lock` may be null.
+Status<> move_volumes_off(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, Losses& losses,
                           const std::vector<std::string>& instances, bool may_lose);
 
 // Moves the volumes off the leaving nodes of Losses::smaller, and terminates those, before their plans are applied.
-Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, const Losses& losses,
-                       bool may_lose);
+Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* lock, Losses& losses, bool may_lose);
 
 }  // namespace terrace::cluster

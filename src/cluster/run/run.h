@@ -10,6 +10,7 @@
 #include "apply/apply.h"
 #include "cluster/cluster_directory.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/edits/stack_order.h"
 #include "cluster/plans.h"
 #include "cluster/run/plan_flags.h"
@@ -90,6 +91,7 @@ class StacksRun : public providers::SiblingOutputs {
   std::map<std::string, std::unique_ptr<StackRun>> runs_;
   Diagnostics refusal_;
   bool is_saved_plan_ = false;
+  Losses losses_;  // that the operator has approved
 
  private:
   Task<void> plan_one(std::string name, std::string operation);

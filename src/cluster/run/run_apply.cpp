@@ -150,6 +150,15 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     bool as_shown = co_await plan_again(name, run);
     if (!as_shown) co_return false;
   }
+  if (!losses_.exposed.empty() && !shrinking_groups({{name, plan_of(name)}}).empty()) {
+    const Status<> checked = co_await check_termination(*directory_.cluster().bucket, losses_, losses_.exposed);
+    if (!checked.ok()) {
+      run.outcome = "not started. ";
+      run.outcome_errors.error(checked.error().message, checked.error().detail);
+      tell(name, run.outcome_errors);
+      co_return false;
+    }
+  }
   const bool waits_for_certificate =
       name == "https" && !steps_before_certificate_wait(run.operation->run().plan()).empty();
   if (waits_for_certificate) {

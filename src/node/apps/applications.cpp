@@ -25,14 +25,16 @@ Applications::Applications(const Parts& parts)
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
                   parts.settings, stacks_.settings()),
-      volumes_(parts.store, *parts.groups, parts.docker, observed_, parts.log),
-      deployer_(
-          parts.clock, tasks_,
-          {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
-           observed_, volumes_.ledger(), stacks_.settings(), parts.log, join_path(parts.root, "run/terrace/apps")},
-          desired_, observed_, parts.hurry),
+      volumes_({parts.clock, parts.store, *parts.groups, parts.docker, observed_, [this] { return data_.backups(); },
+                parts.log}),
+      deployer_(parts.clock, tasks_,
+                {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
+                 observed_, volumes_.ledger(), std::bind_front(&VolumeKeeper::place, &volumes_), stacks_.settings(),
+                 parts.log, join_path(parts.root, "run/terrace/apps")},
+                desired_, observed_, parts.hurry),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
-      runs_({parts.clock, parts.store, parts.docker, observed_, logins_, parts.log, parts.swarm, stacks_,
+      runs_({parts.clock, parts.store, parts.docker, observed_, volumes_.ledger(), logins_, parts.log, parts.swarm,
+             stacks_,
              Listing{{},
                      parts.settings.region,
                      "",
@@ -97,10 +99,8 @@ Task<void> Applications::reconcile() {
   rebalancer_.observe();
   routes_.observe();
   co_await run_stage("checking Docker's gossip", gossip_.observe());
-  const std::function<bool(const VolumeHome&)> can_return = [this](const VolumeHome& home) {
-    return data_.can_return(home);
-  };
-  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(can_return));
+  const DataBook* jobs = data_.is_loaded() ? &data_.book() : nullptr;
+  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(jobs));
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     co_await change_applications(was_busy);
     co_await run_stage("recording the history",
@@ -125,13 +125,14 @@ Task<void> Applications::change_applications(bool was_busy) {
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
-    co_await run_stage("keeping tasks with their volumes", volumes_.reconcile());
+    co_await run_stage("keeping tasks with their volumes", volumes_.reconcile(data_.held_apps()));
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
     co_await run_stage("repairing routes", routes_.reconcile());
     co_await run_stage("repairing stalled updates",
                        repair_stalled_updates(docker_, observed_.docker(), clock_.wall(), log_));
   }
-  co_await run_stage("the size of the worker group", workers_.reconcile(observed_.docker(), volumes_.ledger()));
+  co_await run_stage("the size of the worker group",
+                     workers_.reconcile(observed_.docker(), volumes_.ledger(), volumes_.shortage()));
 }
 
 Task<Status<>> Applications::announce_routes() {
@@ -194,23 +195,22 @@ void Applications::add_unreadable(AppsReport& report) const {
   for (const Error& error : errors) report.problems.push_back("Deploys wait, because " + sentences_of(error));
   const bool is_blocked = !has_records_ || !desired_.is_loaded() || !volumes_.is_loaded() || !stacks_.is_current();
   if (is_blocked && !errors.empty()) report.blocked = report.problems.back();
-  // A reader then assumes that each volume may be on any node.
-  if (!volumes_.is_loaded()) report.volumes.reset();
   if (observed_.has_records_in_bucket() && !observed_.records().empty()) report.objects.insert(kAppRecords.key);
-  if (volumes_.has_stored_ledger() && !volumes_.ledger().empty()) report.objects.insert(kVolumeLedger.key);
+  if (volumes_.has_stored_ledger() && !volumes_.ledger().copies.empty()) report.objects.insert(kVolumeLedger.key);
   if (runs_.has_stored_book()) report.objects.insert(kRunBook.key);
 }
 
 AppsReport Applications::report() const {
-  AppsReport report = build_report(desired_, observed_, volumes_.ledger());
+  AppsReport report = build_report(desired_, observed_);
+  volumes_.add_to(report);
   logins_.add_to(report);
   rebalancer_.add_to(report);
   routes_.add_to(report);
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
-  report.features = {feature::kVerifiedUrls, feature::kHistory, feature::kRestart, feature::kMaintenance,
-                     feature::kRequestLogs};
+  report.features = {feature::kVerifiedUrls, feature::kHistory,     feature::kRestart,
+                     feature::kMaintenance,  feature::kRequestLogs, feature::kVolumeCopies};
   if (!routes_id_.empty()) {
     ProxyStates states = proxies();
     report.lagging_proxies = std::move(states.lagging);

@@ -23,31 +23,6 @@ std::vector<std::string> unreachable_nodes(const std::vector<SwarmNode>& nodes) 
   return sentences;
 }
 
-// Adds what the ledger knows: that a service has lost its data, or waits for the node that has it.
-void explain_volumes(AppReport& app, const VolumeLedger& ledger, const std::set<std::string>& schedulable) {
-  for (const VolumeHome& home : ledger) {
-    const auto service = std::ranges::find(app.services, home.service, &ServiceView::name);
-    if (home.app != app.name || service == app.services.end()) continue;
-    if (!home.loss.empty()) service->volume_loss = home.loss;
-    if (home.awaits_restore && !home.volumes.empty() && service->running < service->desired) {
-      service->why = fmt::format("waiting for a restore of {}, which was on the terminated node {}",
-                                 fmt::join(home.volumes, ", "), fmt::join(home.gone, ", "));
-      service->warnings[warning_code::kVolumeLost] = fmt::format(
-          "{} does not start without its data. To restore it, run \"terrace apps restore {}\". To start with an empty "
-          "volume, run \"terrace apps volumes delete {}\".",
-          home.service, app.name, *home.volumes.begin());
-    }
-    if (service->phase != ServicePhase::kStarting || service->running >= service->desired) continue;
-    for (const std::string& instance : home.instances) {
-      if (home.gone.empty() && !schedulable.contains(instance))
-        service->why = fmt::format(
-            "waiting for the node {0}, which has {1}. To give up that node and its data, run "
-            "\"terrace autorepair replace {0}\"",
-            instance, fmt::join(home.volumes, ", "));
-    }
-  }
-}
-
 std::string left_alone(const std::string& app, const Error& error) {
   return fmt::format("{} is left as it is, because {}", app, sentences_of(error));
 }
@@ -62,16 +37,11 @@ AppRecord record_from(const std::vector<ServiceView>& services) {
 
 }  // namespace
 
-AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger) {
+AppsReport build_report(const DesiredState& desired, const ObservedState& observed) {
   AppsReport report;
   report.instances = instances_with_tasks(observed.docker());
   report.prepared = prepared_instances(observed.docker());
-  report.volumes = volumes_by_instance(ledger, observed.docker());
   report.problems = unreachable_nodes(observed.docker().nodes);
-  std::set<std::string> schedulable;
-  for (const SwarmNode& node : observed.docker().nodes) {
-    if (node.is_schedulable()) schedulable.insert(node.instance);
-  }
   std::set<std::string> names;
   for (const auto& [name, record] : observed.records()) names.insert(name);
   for (const auto& [name, services] : observed.services_by_app()) names.insert(name);
@@ -82,13 +52,8 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
       report.problems.push_back(left_alone(name, kDesiredApp.of(name).lost()));
     const std::vector<ServiceView> services = observed.services(name);
     const AppRecord* record = observed.record(name);
-    AppReport& added =
-        report.applications.emplace_back(report_of(name, has_request ? desired.apps().at(name) : DesiredApp(),
-                                                   record ? *record : record_from(services), services));
-    explain_volumes(added, ledger, schedulable);
-    for (const ServiceView& service : added.services) {
-      if (!service.volume_loss.empty()) report.problems.push_back(service.volume_loss);
-    }
+    report.applications.push_back(report_of(name, has_request ? desired.apps().at(name) : DesiredApp(),
+                                            record ? *record : record_from(services), services));
   }
   for (const Service& service : observed.docker().services) {
     if (!lacks_lock(service)) continue;

@@ -8,14 +8,13 @@
 #include "node/apps/state/desired_state.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/report.h"
-#include "node/apps/tasks/volumes.h"
 #include "node/runtime/activity.h"
 
 namespace terrace::node {
 
-// Returns the status of every application that has a record or services. Its problems are unreachable nodes, lost data,
+// Returns the status of every application that has a record or services. Its problems are unreachable nodes,
 // and requests that can't be read.
-AppsReport build_report(const DesiredState& desired, const ObservedState& observed, const VolumeLedger& ledger);
+AppsReport build_report(const DesiredState& desired, const ObservedState& observed);
 
 class StatusPublisher {
  public:

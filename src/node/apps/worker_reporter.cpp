@@ -38,10 +38,23 @@ Task<Status<>> WorkerReporter::measure_volumes() {
   co_return Status<>();
 }
 
+Task<Status<>> WorkerReporter::list_volumes() {
+  const DockerEngine::Response listed = co_await parts_.docker.get("/volumes");
+  report_.inventory.reset();
+  if (!listed.ok()) co_return Failure{listed.error().message};
+  volumes_ = parse_volumes(*listed);
+  VolumeInventory inventory = take_inventory(parts_.files, parts_.random, volumes_);
+  if (inventory.size() > kMaxReportedVolumes) co_return Failure{std::string("this node has too many to report")};
+  report_.inventory = std::move(inventory);
+  co_return Status<>();
+}
+
 Task<void> WorkerReporter::watch_load() {
   while (true) {
     measure_node();
     if (parts_.runs_tasks) {
+      const Status<> listed = co_await catch_exceptions(list_volumes());
+      warnings_.check("listing the volumes", listed);
       const Status<> measured = co_await catch_exceptions(measure_tasks());
       warnings_.check("measuring the tasks", measured);
       if (!measured.ok()) report_.tasks.clear();
@@ -67,6 +80,7 @@ Task<Status<>> WorkerReporter::measure_tasks() {
   std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response containers = co_await parts_.docker.get(path);
   if (!containers.ok()) co_return Failure{containers.error().message};
+  report_.image_volumes = filled_image_volumes(parts_.files, volumes_, *containers);
   std::map<std::string, TaskSample> samples;
   std::map<std::string, TaskLoad> loads;
   for (const nlohmann::json& container : *containers) {
@@ -132,10 +146,11 @@ Task<Status<>> WorkerReporter::write() {
   if (endpoints.empty() || (written_ == report_ && now - written_at_ < kReportRepairInterval)) co_return Status<>();
   const std::string& endpoint = endpoints[endpoint_ % endpoints.size()];
   const std::string key = kWorkerReports + parts_.instance;
-  std::optional<std::string> text = to_text(report_);
+  const WorkerReport sent = report_;
+  std::optional<std::string> text = to_text(sent);
   const Status<> written = co_await announce(parts_.etcd, endpoint, key, std::move(text));
   if (!written.ok()) ++endpoint_;
-  written_ = written.ok() ? std::optional(report_) : std::nullopt;
+  written_ = written.ok() ? std::optional(sent) : std::nullopt;
   written_at_ = now;
   co_return written;
 }

@@ -10,6 +10,7 @@
 #include "base/loop.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/worker_report.h"
+#include "node/apps/volumes/inventory.h"
 #include "node/boot/disks.h"
 #include "node/etcd/etcd_client.h"
 #include "node/proxy/proxy.h"
@@ -27,6 +28,7 @@ class WorkerReporter {
     std::function<std::vector<std::string>()> endpoints;  // returns the current etcd endpoints
     const Proxy* proxy;                                   // null unless this is a worker
     FileSystem& files;
+    Random& random;
     std::string root;  // of the node's file system
     Log& log;
     std::string instance;
@@ -41,6 +43,7 @@ class WorkerReporter {
   Task<Status<>> read_exits();
   Task<void> watch_volumes();
   Task<Status<>> measure_volumes();
+  Task<Status<>> list_volumes();
   Task<void> watch_load();
   Task<Status<>> measure_tasks();
   void measure_node();
@@ -48,6 +51,7 @@ class WorkerReporter {
 
   Parts parts_;
   WorkerReport report_;
+  std::vector<Volume> volumes_;  // as last listed
   NodeDisks disks_{parts_.files, parts_.root};
   std::map<std::string, TaskSample> samples_;  // the last ones, by task
   std::optional<WorkerReport> written_;

@@ -38,7 +38,7 @@ inline constexpr const char* kNudgesLabel = "terrace.nudges";
 
 // Marks a run's service and container.
 inline constexpr const char* kRunLabel = "terrace.run";
-// The id of the idle service that a run's service stands for.
+// The id of the idle service that a run's service stands for. Only older agents read it.
 inline constexpr const char* kRunOfLabel = "terrace.run-of";
 // Marks a run that copies or deletes the volumes of an application. It leaves no data of its own.
 inline constexpr const char* kDataRunLabel = "terrace.data-run";
@@ -50,6 +50,9 @@ inline constexpr const char* kCredentialsLabel = "terrace.credentials";
 
 // "true" on a node that is paused while its public services move to other nodes.
 inline constexpr const char* kHandoverLabel = "handover";
+
+// Begins the label that the nodes of a service's replicas share. Its hold names it.
+inline constexpr const char* kHoldLabelPrefix = "terrace.nodes.";
 
 // A missing label reads as an empty string, or as 0.
 std::string label_text(const Labels& labels, const std::string& name);

@@ -12,11 +12,15 @@
 
 namespace terrace::node {
 
+// Begins the name of the volume that has a database's dump during a job.
+inline constexpr const char* kDumpVolumePrefix = "terrace-dump-";
+
 struct Volume {
   std::string name = {};
   Labels labels = {};
   bool is_anonymous = false;
   std::optional<uint64_t> bytes = {};  // nullopt unless Docker has measured it
+  std::string folder = {};             // with its files; empty if a plugin or a mount provides them
 };
 
 // Reads the response to GET /volumes or to GET /system/df.

@@ -35,6 +35,10 @@ Task<Status<>> Repairer::pass() {
   if (!*polled || (*polled)->record == stored_->record || now() < next_write_) co_return Status<>();
   const Duration start = now();
   if (!(*polled)->replace.empty()) {
+    // A volume can be on a node that no task has shown, as after a move.
+    const Result<Stored<VolumeLedger>> ledger = co_await kVolumeLedger.read(parts_.store);
+    if (!ledger.ok()) co_return Failure{ledger.error()};
+    watch_.remember(ledger->value.value_or(VolumeLedger()).guarded(), now());
     polled = co_await poll(Duration{0});
     if (!polled.ok()) co_return Failure{polled.error()};
     if (!*polled) co_return Status<>();

@@ -8,6 +8,7 @@ from typing import Any
 
 import cluster
 import world
+from polling import until
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 
@@ -89,6 +90,28 @@ class Volumes(cluster.AppliedCase):
         self.assertEqual(self.workers(), [self.worker])
         self.terrace("up", "-auto-approve", "-allow-data-loss", "-only", "worker")
         self.assertEqual(self.workers(), [])
+
+    def test_consent_covers_only_the_listed_volumes(self) -> None:
+        """A deploy places a volume while the question is open. Only the ledger has it yet."""
+        self.cluster.set("worker_size", "{ min = 0, desired = 0 }")
+        for line in (
+            "roll -allow-data-loss -all -max-surge=0 worker",
+            f"autorepair replace -allow-data-loss {self.worker}",
+            "up -allow-data-loss -only worker",
+            "down worker",
+            "-chdir=stacks/worker apply -allow-data-loss -var-file=../../cluster.tfvars",
+        ):
+            home = {"app": "shop", "service": "db", "volumes": ["listed"], "instances": [self.worker]}
+            self.put("apps/volumes.json", homes=[home])
+            output = self.terrace.directory / "output"
+            command = [self.terrace.program, *line.split()]
+            place = {"cwd": self.terrace.directory, "env": self.terrace.environment, "stdin": subprocess.PIPE}
+            with output.open("w") as file, subprocess.Popen(command, stdout=file, stderr=file, **place) as process:
+                until("it asks", lambda path=output: "Enter a value" in path.read_text(), 120, output.read_text)
+                self.put("apps/volumes.json", homes=[home | {"volumes": ["late", "listed"]}])
+                process.communicate(b"harbor\n", timeout=120)
+            self.assertEqual((process.returncode, self.workers()), (1, [self.worker]), line)
+            self.assertIn(f"{self.worker} has late\n", output.read_text(), line)
 
     def test_a_damaged_record_is_not_taken_for_no_volumes(self) -> None:
         for key in "etcd/apps/status.json", "etcd/repairs.json":

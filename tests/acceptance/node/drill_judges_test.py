@@ -54,6 +54,11 @@ class Judges(unittest.TestCase):
         )
         self.assertEqual(judges.not_removed(requests, [Outage(["web"], 0, is_removal=True)]), [])
 
+    def test_the_next_steps_outage_does_not_continue_the_last(self) -> None:
+        requests, verdicts = failing(100, 195) + failing(206, 230), [Verdict(200, 201, "healthy")]
+        for steps, violations in ([], 1), ([205], 0):
+            self.assertEqual(len(judges.wrong_verdicts(requests, verdicts, [], steps=steps)), violations)
+
     def test_a_lost_aws_is_noticed_by_the_age_of_the_reports(self) -> None:
         for second, violations in (170, 0), (205, 1):
             verdicts = [Verdict(second, second + 1, "healthy")]
@@ -66,7 +71,7 @@ class Judges(unittest.TestCase):
     def test_a_seed_repeats_its_steps_and_the_seeds_have_all_kinds(self) -> None:
         steps = [step for seed in range(10) for step in plan.plan_of(seed, 50).steps]
         self.assertEqual(plan.plan_of(0, 20).steps, tuple(steps[:20]))
-        operations = {None, *plan.OPERATIONS, *plan.DATA_OPERATIONS, *plan.UPKEEP_OPERATIONS}
+        operations = {None, "lose_node", *plan.OPERATIONS, *plan.DATA_OPERATIONS, *plan.UPKEEP_OPERATIONS}
         self.assertEqual({step.operation for step in steps}, operations)
         self.assertEqual({step.fault for step in steps}, {None, *plan.FAULTS})
 

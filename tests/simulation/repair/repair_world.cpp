@@ -96,11 +96,11 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
   }
   Task<std::set<std::string>> terminated(std::set<std::string>) override { co_return std::set<std::string>(); }
 
-  Task<Result<std::optional<StoredObject>>> get(std::string, size_t) override {
+  Task<Result<std::optional<StoredObject>>> get(std::string key, size_t) override {
     co_await travel();
     world_.last_request_ = world_.now();
     std::optional<StoredObject> object;
-    if (!world_.object_.empty()) {
+    if (key == kRepairs.key && !world_.object_.empty()) {
       object.emplace().body = world_.object_;
       object->etag = std::to_string(world_.etag_);
     }

@@ -2,10 +2,15 @@
 
 #include <algorithm>
 
+#include "base/age.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/capacity.h"
 #include "node/apps/tasks/placement.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/holds.h"
+#include "node/apps/volumes/homes.h"
+#include "node/apps/volumes/ledger.h"
 
 namespace terrace::simulation {
 
@@ -125,33 +130,39 @@ Task<void> VolumeWorld::schedule() {
 
 // ---- The leader -----------------------------------------------------------------------------------------------------
 
+// A new service waits for its place, which the next pass gives it.
 void VolumeWorld::deploy(Raft& raft, const node::DockerView& docker) {
+  for (const auto& [node, labels] : node::hold_labels(docker, ledger_, node::users_in(docker.services, "shop"), true))
+    raft.entries.at(node->id).labels = labels;
+  for (const node::Service& service : docker.services) {
+    if (std::optional<Json> spec = node::held_spec(docker, ledger_, service); spec && volume_policy_.hold_tasks)
+      raft.services.at(service.id).object["Spec"] = std::move(*spec);
+  }
   for (const Definition& each : kDefinitions) {
-    if (const auto known = raft.services.find(each.name); known != raft.services.end()) {
-      Json& service = known->second.object;
-      if (std::optional<Json> spec =
-              node::held_spec(volume_policy_, node::parse_service(service), ledger_, docker.nodes))
-        service["Spec"] = std::move(*spec);
-      continue;
-    }
-    const node::DataService data{"shop", each.name, {each.name}, each.replicas};
-    raft.services[each.name] = {service_of(each, node::holds_for(data, ledger_, docker.nodes)),
-                                std::vector<std::string>(each.replicas)};
+    if (raft.services.contains(each.name)) continue;
+    const std::vector<std::string> holds(each.has_volume && volume_policy_.hold_tasks ? 1 : 0,
+                                         "node.labels.instance == none");
+    raft.services[each.name] = {service_of(each, holds), std::vector<std::string>(each.replicas)};
   }
 }
 
 void VolumeWorld::record(const node::DockerView& docker) {
   const node::GroupListing groups = listing();
-  std::set<std::string> terminated = node::GoneInstances::unlisted(ledger_, groups);
+  const std::set<std::string> unlisted = node::GoneInstances::unlisted(ledger_, docker, groups);
+  std::set<std::string> terminated = unlisted;
   std::erase_if(terminated, [&](const std::string& instance) { return !is_terminated(instance); });
-  const std::set<std::string> gone = gone_.observe(volume_policy_, ledger_, groups, std::move(terminated));
-  ledger_ = node::next_ledger(ledger_, docker, gone, {{"shop", "request"}});
-  const auto home = std::ranges::find(ledger_, "db", &VolumeHome::service);
+  const std::set<std::string> gone = gone_.observe(volume_policy_, groups, unlisted, std::move(terminated));
+  AppRecords records;
+  records["shop"].phase = AppPhase::kRunning;
+  const node::AppBackups backups;
+  const DataBook book;
+  node::update_ledger({whole_seconds(now()), docker, records, {}, gone, &backups}, &book, ledger_);
+  ledger_.homes = node::homes_of(ledger_);
   const bool runs = std::ranges::any_of(docker.tasks, [&](const node::SwarmTask& task) {
     return task.service_id == "db" && data_ != nullptr && machine_with(task.node_id) == data_;
   });
-  if (!runs || is_recorded_) return;
-  if (home == ledger_.end() || (!home->instances.contains(data_->id) && !home->gone.contains(data_->id)))
+  if (!runs || is_recorded_ || gone.contains(data_->id)) return;
+  if (node::own_copy(ledger_, "shop", "db", data_->id) == nullptr)
     return violated("the ledger does not have db on " + data_->id);
   is_recorded_ = true;
 }
@@ -190,8 +201,7 @@ Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool becam
   const node::DockerView docker = docker_view(raft);
   const bool was_recorded = is_recorded_;
   record(docker);
-  if (is_recorded_ && !was_recorded && losses_ > 0 &&
-      std::ranges::find(ledger_, "db", &VolumeHome::service)->loss.empty())
+  if (is_recorded_ && !was_recorded && losses_ > 0 && node::own_copy(ledger_, "shop", "db", data_->id)->loss.empty())
     violated("db has lost its data, and nobody is told");
   deploy(raft, docker);
   rebalance(raft, docker);

@@ -239,19 +239,20 @@ class AppsController : public testing::Test {
     return {store_, etcd_, "etcd:2379", [this] { return has_old_agents_; }, log_};
   }
   ObservedState observed_{docker_, record_store(), clock_};
-  VolumeLedger ledger_;
+  AppBackups backups_;
+  VolumeKeeper volumes_{{clock_, store_, groups_, docker_, observed_, [this] { return &backups_; }, log_}};
   BucketWatch watch_{store_, clock_, activity_};
   StackSettings stacks_;
   test::MemoryFileSystem memory_;
   int hurries_ = 0;
   TaskGroup tasks_{loop_};
-  Deployer deployer_{
-      clock_,
-      tasks_,
-      {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, ledger_, stacks_, log_, root_},
-      desired_,
-      observed_,
-      [this] { ++hurries_; }};
+  Deployer deployer_{clock_,
+                     tasks_,
+                     {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, volumes_.ledger(),
+                      std::bind_front(&VolumeKeeper::place, &volumes_), stacks_, log_, root_},
+                     desired_,
+                     observed_,
+                     [this] { ++hurries_; }};
 };
 
 TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
@@ -588,7 +589,7 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
   StatusPublisher publisher(store_, clock_, activity_);
   const auto writes_after = [&](Duration later) {
     refresh_after(later);
-    EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_, ledger_))).ok());
+    EXPECT_TRUE(loop_.run(publisher.publish(build_report(desired_, observed_))).ok());
     return fake_.bucket_writes;
   };
   request("shop", "v1");

@@ -1,4 +1,4 @@
-// Tests the ledger of volumes, the constraints that hold tasks, and the changes that a deploy refuses.
+// Tests which mounts hold data, constraints, and the changes that a deploy refuses.
 #include "node/apps/tasks/volumes.h"
 
 #include <gmock/gmock.h>
@@ -8,124 +8,12 @@
 #include "node/apps/tasks/placement.h"
 #include "node/apps/versions/changes.h"
 #include "node/apps/versions/package.h"
-#include "unit/node/docker_lists.h"
 
 namespace terrace::node {
 namespace volumes_test {
 
 using Json = nlohmann::json;
 using testing::ElementsAre;
-using testing::HasSubstr;
-using testing::IsEmpty;
-
-class AppsVolumes : public testing::Test {
- protected:
-  AppsVolumes() {
-    for (const std::string id : {"a", "b", "c"})
-      docker_.nodes.push_back({{"ID", id}, {"Spec", {{"Labels", {{"instance", "i-" + id}, {"zone", id}}}}}});
-  }
-  // Makes `name` the only service, with a task on each of `nodes`.
-  void run(const std::vector<std::string>& nodes, const std::string& name = "db") {
-    const Json task{{"ContainerSpec", {{"Mounts", {{{"Type", "volume"}, {"Source", "shop_data"}}}}}}};
-    const Json labels{{"com.docker.stack.namespace", "shop"}, {"terrace.deploy", "d"}};
-    const Json mode{{"Replicated", {{"Replicas", nodes.size()}}}};
-    docker_.services = {
-        {{"ID", name},
-         {"Spec", {{"Name", "shop_" + name}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}}};
-    docker_.tasks = Json::array();
-    for (const std::string& node : nodes)
-      docker_.tasks.push_back({{"ServiceID", name},
-                               {"Slot", docker_.tasks.size() + 1},
-                               {"NodeID", node},
-                               {"Spec", task},
-                               {"DesiredState", "running"},
-                               {"Status", {{"State", node.empty() ? "pending" : "running"}}}});
-    ledger_ = *from_text<VolumeLedger>(to_text(next_ledger(ledger_, docker_.view(), gone_, {{"shop", request_}})));
-  }
-  std::vector<std::string> holds(uint64_t replicas = 1, const std::vector<std::string>& own = {},
-                                 const char* name = "db") {
-    return holds_for({"shop", name, {"shop_data"}, replicas, own}, ledger_, parse_nodes(docker_.nodes));
-  }
-
-  DockerLists docker_;
-  VolumeLedger ledger_;
-  std::set<std::string> gone_;
-  std::string request_ = "r1";
-};
-
-TEST_F(AppsVolumes, ATaskWaitsForItsNodeUntilThatIsTerminated) {
-  EXPECT_THAT(holds(), IsEmpty());
-  run({"a"});
-  run({""});
-  EXPECT_THAT(holds(), ElementsAre("node.labels.instance == i-a"));
-  gone_ = {"i-a"};
-  run({""});
-  EXPECT_THAT(holds(), IsEmpty());
-  run({"b"});
-  run({"b"});
-  EXPECT_EQ(
-      ledger_.at(0).loss,
-      "db of shop runs on i-b without the data that it had in shop_data. That data was on the terminated node i-a.");
-  EXPECT_THAT(holds(), ElementsAre("node.labels.instance == i-b"));
-  request_ = "r2";
-  run({"b"});
-  EXPECT_EQ(ledger_.at(0).loss, "");
-}
-
-TEST_F(AppsVolumes, ANodeThatIsStillDrainingIsNoLossYet) {
-  run({"a"});
-  gone_ = {"i-a"};
-  run({"a"});
-  run({"a"});
-  EXPECT_EQ(ledger_.at(0).loss, "");
-  EXPECT_THAT(holds(), IsEmpty());
-}
-
-TEST_F(AppsVolumes, TheFileMayMoveOrGrowAService) {
-  run({"a"});
-  EXPECT_THAT(holds(2), IsEmpty());
-  EXPECT_THAT(holds(1, {"node.labels.zone == b"}), IsEmpty());
-  run({"a", "b"});
-  EXPECT_EQ(ledger_.at(0).loss, "");
-  EXPECT_THAT(holds(2), ElementsAre("node.labels.instance != i-c"));
-  run({"a", "c"});
-  EXPECT_THAT(ledger_.at(0).loss, HasSubstr("That data is still on i-b"));
-}
-
-TEST_F(AppsVolumes, ARenamedServiceFollowsItsVolume) {
-  run({"a"});
-  EXPECT_THAT(holds(1, {}, "postgres"), ElementsAre("node.labels.instance == i-a"));
-  run({"b"}, "postgres");
-  EXPECT_THAT(ledger_.at(1).loss, HasSubstr("postgres of shop runs on i-b without"));
-}
-
-TEST_F(AppsVolumes, HoldsAreAddedOnceAndRemovedWithoutTheOwnConstraints) {
-  run({"a"});
-  Json service = docker_.services[0];
-  Json& spec = service["Spec"];
-  spec["TaskTemplate"]["Placement"]["Constraints"] = {"node.labels.zone != c"};
-  spec = held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)).value();
-  EXPECT_EQ(spec["TaskTemplate"]["Placement"]["Constraints"],
-            Json::array({"node.labels.zone != c", "node.labels.instance == i-a"}));
-  EXPECT_FALSE(held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)));
-  gone_ = {"i-a"};
-  run({""});
-  spec = held_spec({}, parse_service(service), ledger_, parse_nodes(docker_.nodes)).value();
-  EXPECT_EQ(spec["TaskTemplate"]["Placement"]["Constraints"], Json::array({"node.labels.zone != c"}));
-}
-
-TEST_F(AppsVolumes, AMissingLedgerIsRebuiltFromTheHolds) {
-  for (const std::vector<std::string>& nodes : {std::vector<std::string>{"a"}, {"a", "b"}}) {
-    ledger_.clear();
-    run(nodes);
-    const VolumeLedger before = ledger_;
-    EXPECT_THAT(ledger_from_holds(docker_.view()), IsEmpty());
-    docker_.services[0]["Spec"] =
-        held_spec({}, parse_service(docker_.services[0]), ledger_, parse_nodes(docker_.nodes)).value();
-    docker_.tasks = Json::array();
-    EXPECT_EQ(ledger_from_holds(docker_.view()), before);
-  }
-}
 
 // The same file, as an older command stored it and as today's does.
 std::vector<Composition> both_forms(const std::string& text) {
@@ -148,8 +36,9 @@ volumes:
   nfs: {driver_opts: {type: nfs, device: ":/"}}
   cache: {labels: {terrace.disposable: "true"}}
 )"))
-    EXPECT_THAT(data_mounts_in("shop", each.document, each.document["services"]["db"]),
-                ElementsAre("/e", "/srv", "other", "shop_data"));
+    EXPECT_THAT(mounts_in("shop", each.document, each.document["services"]["db"]).volumes,
+                testing::UnorderedElementsAre(testing::AnyOf("/e", testing::StartsWith("shop_db-e-")), "/srv", "other",
+                                              "shop_data"));
 }
 
 TEST(AppsChanges, WhatDockerWouldIgnoreIsRefused) {

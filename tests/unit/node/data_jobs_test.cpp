@@ -10,6 +10,8 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
+#include "node/apps/data/ledger_changes.h"
+#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 namespace data_jobs_test {
@@ -29,18 +31,19 @@ struct DataWorld {
       docker.nodes.push_back(
           {.id = id, .instance = "i-" + id, .labels = {{"instance", "i-" + id}}, .state = SwarmNode::State::kReady});
     const Json task{{"ContainerSpec", {{"Mounts", {{{"Type", "volume"}, {"Source", "shop_data"}}}}}}};
-    const Json labels{{"com.docker.stack.namespace", "shop"}};
+    const Json labels{{"com.docker.stack.namespace", "shop"}, {kDeployLabel, "d"}};
     const Json mode{{"Replicated", {{"Replicas", 1}}}};
     docker.services = {parse_service(
         {{"ID", "db"}, {"Spec", {{"Name", "shop_db"}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}})};
-    ledger = {{"shop", "db", {"shop_data"}, 1, {"i-a"}, {}, "", ""}};
+    ledger.copies = {{"shop", "shop_data", "i-a", CopyState::kInUse, "id", 1, "", {{"db", 1}}}};
     records["shop"].phase = AppPhase::kRunning;
     stacks.backups = {"bucket", "us-west-2", "@daily", 3, 60, ""};
     stacks.applications["shop"].database = true;
   }
 
-  DataView view() const { return {now, docker, ledger, records, stacks, &backups}; }
-  const std::string& home() const { return *ledger.at(0).instances.begin(); }
+  DataView view() const { return {{now, docker, records, reports, gone, &backups}, ledger, stacks}; }
+  const VolumeCopy& copy() const { return *copies_of(ledger, "shop", "shop_data").at(0); }
+  const std::string& home() const { return copy().instance; }
 
   // Does what the step's run or the leader would.
   StepResult take(const DataJob& job) {
@@ -51,7 +54,8 @@ struct DataWorld {
     if (step.kind == kCopyIn) volume[step.instance] = snapshots.at(job.snapshot);
     if (step.kind == kSwap) volume[step.instance] = snapshots.at(step.snapshot);
     if (step.kind == kLoad) database = snapshots.at(job.request.source.value().database.value().snapshot);
-    if (step.kind == kSwitch) ledger = ledger_after_switch(view(), "shop", step, job.from);
+    if (step.kind == kErase) volume.erase(step.instance);
+    if (step.kind == kSwitch || step.kind == kRelease) ledger = ledger_after_step(view(), job);
     if (step.kind == kRecord) backups["shop"].push_back(job.backup);
     if (step.kind == kExpire)
       std::erase_if(backups["shop"], [&](const AppBackup& each) { return book.apps["shop"].doomed.contains(each.id); });
@@ -65,7 +69,7 @@ struct DataWorld {
       DataJob& job = book.jobs.back();
       const DataStep step = job.step();
       ++now;
-      const bool runs = job.stopped.empty() && !job.has_replaced && !ledger.at(0).instances.empty();
+      const bool runs = job.stopped.empty() && !job.has_replaced && copy().is_live();
       if (runs) database = volume[home()] = ++written;
       const bool is_hit = odds != 0 && dice() % odds == 0 && step.kind != kSwitch;
       const bool is_lost = is_hit && step.is_run() && dice() % 2 == 0;
@@ -111,6 +115,8 @@ struct DataWorld {
   DockerView docker;
   VolumeLedger ledger;
   AppRecords records;
+  WorkerReports reports;
+  std::set<std::string> gone;
   StackSettings stacks;
   AppBackups backups;
   DataBook book;
@@ -130,8 +136,9 @@ TEST(DataJobs, NoMoveLosesAWrite) {
     ends.insert(job.state);
     EXPECT_EQ(world.volume[world.home()], world.written);
     EXPECT_NE(world.home(), job.state == DataJobState::kSucceeded ? "i-a" : "i-b");
-    world.pass(1);
-    EXPECT_THAT(world.book.obsolete[world.home()], IsEmpty());
+    world.pass(kHour);
+    EXPECT_EQ(world.volume.contains("i-a"), world.home() == "i-a") << "only the obsolete copy is erased";
+    EXPECT_EQ(world.volume[world.home()], world.written);
   }
   EXPECT_EQ(ends.size(), 2);
 }
@@ -166,7 +173,7 @@ TEST(DataJobs, AStoppedServiceHasAWarningUntilItRunsAgain) {
     ServiceView& service = app.services.emplace_back();
     service.name = "db";
     service.running = running;
-    add_data_report(report, world.view(), world.book, {});
+    add_data_report(report, world.view(), world.book);
     EXPECT_EQ(service.warnings.contains(warning_code::kStopped), running == 0);
   }
 }
@@ -212,17 +219,48 @@ TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
   DataWorld world(1);
   const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
   world.docker.nodes.erase(world.docker.nodes.begin());
-  VolumeHome& home = world.ledger.at(0);
-  std::swap(home.instances, home.gone);
-  home.awaits_restore = true;
+  world.ledger.copies.at(0).state = CopyState::kLost;
   EXPECT_THAT(world.view().lost_volumes("shop"), ElementsAre("shop_data"));
   const DataSteps steps =
       plan_restore(world.view(), {.kind = DataJobKind::kRestore, .app = "shop", .source = source}).value();
   EXPECT_EQ(std::ranges::count(steps, kSave, &DataStep::kind), 0);
-  const VolumeLedger after =
-      ledger_after_switch(world.view(), "shop", *std::ranges::find(steps, kSwitch, &DataStep::kind), "");
-  EXPECT_THAT(after.at(0).instances, ElementsAre("i-b"));
-  EXPECT_FALSE(after.at(0).awaits_restore);
+  EXPECT_EQ(std::ranges::find(steps, kSwitch, &DataStep::kind)->instance, "i-b");
+}
+
+TEST(DataJobs, BackupsOfNewDataPushOutNoneOfTheOld) {
+  DataWorld world(1);
+  world.pass(5 * kDay);
+  const std::vector<AppBackup> old = world.backups["shop"];
+  world.ledger.copies.at(0).born = world.now;
+  EXPECT_EQ(world.view().backed_up(world.copy()), 0);
+  world.pass(10 * kDay);
+  EXPECT_THAT(world.backups["shop"], testing::AllOf(testing::IsSupersetOf(old), testing::SizeIs(6)));
+}
+
+TEST(DataJobs, ARestoreDoesNothingThatItsQuestionHasNotListed) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  const auto is_planned = [&](const std::string& name, const std::string& id, bool is_new) {
+    const std::vector<RestoredCopy> copies = {{"shop_data", source.parts.at(0).snapshot, name, id, 1, is_new}};
+    return plan_restore(world.view(),
+                        {.kind = DataJobKind::kRestore, .app = "shop", .source = source, .copies = copies})
+        .ok();
+  };
+  EXPECT_TRUE(is_planned("shop_data", "id", false));
+  EXPECT_FALSE(is_planned("shop_data", "another", false));
+  EXPECT_FALSE(is_planned("shop_data", "id", true));
+  EXPECT_FALSE(is_planned("shop_dropped", "id", true));
+}
+
+TEST(DataJobs, OnlyAGlobalServiceTiesAVolume) {
+  for (const ServiceMode mode : {ServiceMode::kReplicatedJob, ServiceMode::kGlobalJob, ServiceMode::kGlobal}) {
+    DataWorld world(1);
+    Service other = world.docker.services.at(0);
+    other.id = other.name = "chown";
+    other.mode = mode;
+    world.docker.services.push_back(other);
+    EXPECT_EQ(world.view().movable_volumes("shop", "i-a").empty(), mode == ServiceMode::kGlobal);
+  }
 }
 
 // Returns the job after no node has accepted tasks for `outage` seconds.
@@ -259,12 +297,11 @@ TEST(DataJobs, TheRestoreOfALostVolumeWaitsForTheNewNode) {
   world.stacks.applications.clear();
   const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
   world.docker.nodes.erase(world.docker.nodes.begin());
-  VolumeHome& home = world.ledger.at(0);
-  std::swap(home.instances, home.gone);
-  home.awaits_restore = true;
+  world.ledger.copies.at(0).state = CopyState::kLost;
   const DataJob job = run_without_nodes(world, {.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 120);
   EXPECT_EQ(job.state, DataJobState::kSucceeded) << job.error;
-  EXPECT_THAT(world.ledger.at(0).instances, ElementsAre("i-b"));
+  EXPECT_EQ(world.home(), "i-b");
+  EXPECT_TRUE(world.copy().is_live());
 }
 
 TEST(DataJobs, AMovedServiceHasStartedOnlyIfItKeepsRunning) {

@@ -15,8 +15,8 @@ TEST(DockerTypes, ReadsVolumesFromBothFormsOfTheList) {
     nlohmann::json response;
     response[nlohmann::json::json_pointer(path)] = list;
     EXPECT_THAT(parse_volumes(response),
-                testing::ElementsAre(testing::FieldsAre("shop_data", Labels(), false, 12U),
-                                     testing::FieldsAre("3f", testing::SizeIs(1), true, std::nullopt)));
+                testing::ElementsAre(testing::FieldsAre("shop_data", Labels(), false, 12U, ""),
+                                     testing::FieldsAre("3f", testing::SizeIs(1), true, std::nullopt, "")));
   }
 }
 

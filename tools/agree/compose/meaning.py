@@ -53,6 +53,10 @@ def ports(service: Document) -> Iterator[tuple[int, int, str, str]]:
             yield number, port["target"], (port.get("protocol") or "tcp").lower(), port.get("mode", "ingress")
 
 
+# terrace names a volume without a name, so that it keeps its data as in Compose.
+NAMELESS = re.compile(r"[a-zA-Z0-9-]+-[0-9a-f]{6}")
+
+
 def mounts(service: Document) -> Document:
     found = {}
     for entry in service.get("tmpfs", []):
@@ -62,9 +66,10 @@ def mounts(service: Document) -> Document:
     if "shm_size" in service:
         found["/dev/shm"] = {"type": "tmpfs", "size": service["shm_size"]}
     for mount in service.get("volumes", []):
+        is_named = mount.get("source") and not NAMELESS.fullmatch(mount["source"])
         found[posixpath.normpath(mount["target"])] = {
             "type": mount["type"],
-            "source": posixpath.normpath(mount["source"]) if mount.get("source") else None,
+            "source": posixpath.normpath(mount["source"]) if is_named else None,
             "read_only": mount.get("read_only"),
             "nocopy": mount.get("volume", {}).get("nocopy"),
             "subpath": mount.get("volume", {}).get("subpath"),

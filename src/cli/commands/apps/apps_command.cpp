@@ -39,7 +39,9 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
   std::vector<std::string> problems = report.problems;
   for (const AppReport& app : report.applications) {
     for (const ServiceView& service : app.services) {
-      for (const auto& [code, warning] : service.warnings) problems.push_back(app.name + ": " + warning);
+      for (const auto& [code, warning] : service.warnings) {
+        if (std::ranges::count(problems, app.name + ": " + warning) == 0) problems.push_back(app.name + ": " + warning);
+      }
     }
   }
   if (!problems.empty()) context.print("\n");

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/json_fields.h"
 #include "cli/commands/apps/apps_commands.h"
@@ -10,6 +11,7 @@
 #include "cli/views/table.h"
 #include "cluster/apps/backups.h"
 #include "cluster/apps/restore.h"
+#include "cluster/apps/volumes.h"
 
 namespace terrace::cli {
 
@@ -52,18 +54,37 @@ std::string ago(const Context& context, int64_t time) {
 }
 
 std::string volume_note(const AppsReport& report, const VolumeReport& volume) {
-  if (volume.is_lost) return "lost with its node";
+  if (volume.is_lost) return "lost";
+  if (volume.state == CopyState::kFilling) return "being filled";
+  if (volume.state == CopyState::kObsolete) return "obsolete, and will be erased";
+  if (volume.is_found) return "found on its node; not covered by backups";
   if (!volume.is_supported) return "not covered by backups";
   if (cluster::find_app(report, volume.app) == nullptr) return "its application is removed";
-  return volume.is_used ? "" : "not in use";
+  std::string note = volume.state == CopyState::kInUse ? "in use" : "not in use";
+  if (volume.state == CopyState::kInUse && !volume.services.empty())
+    note += fmt::format(" by {}", fmt::join(volume.services, ", "));
+  if (volume.is_tied) note += "; others use it, too";
+  if (volume.is_split) return note + "; split";
+  return volume.number > 1 ? fmt::format("{}; copy {}", note, volume.number) : note;
+}
+
+// An unset variable in a script must not stand for all nodes.
+Result<std::string> one_node(const std::vector<std::string>& given) {
+  if (given.size() > 1 || std::ranges::count(given, "") > 0)
+    return cluster::refuse("Name exactly one node", "To list the nodes of all copies, run \"terrace apps volumes\".");
+  return given.empty() ? "" : given.front();
 }
 
 Status<> print_volumes(Context& context, const Apps& apps, bool json) {
   const AppsReport report = TRY(cluster::data_report(apps, false));
-  nlohmann::json document{{"volumes", nlohmann::json::array()}, {"jobs", nlohmann::json::array()}};
-  std::vector<std::vector<std::string>> rows = {{"VOLUME", "APPLICATION", "NODE", "SIZE", "LAST BACKUP", ""}};
-  for (const VolumeReport& each : cluster::all_volumes(report)) {
-    document["volumes"].push_back(json_of(each));
+  nlohmann::json document{
+      {"volumes", nlohmann::json::array()}, {"leftovers", nlohmann::json::array()}, {"jobs", nlohmann::json::array()}};
+  std::vector<std::vector<std::string>> rows = {{"VOLUME", "APPLICATION", "NODE", "SIZE", "LAST BACKUP", "STATE"}};
+  std::vector<VolumeReport> copies = cluster::all_volumes(report);
+  std::ranges::copy(report.data.value().leftovers, std::back_inserter(copies));
+  for (const VolumeReport& each : copies) {
+    const bool is_leftover = each.state == CopyState::kFilling || each.state == CopyState::kObsolete;
+    document[is_leftover ? "leftovers" : "volumes"].push_back(json_of(each));
     rows.push_back({each.name, each.app.empty() ? "-" : each.app, each.instance,
                     each.bytes ? cluster::size_text(*each.bytes) : "-", ago(context, each.backed_up),
                     volume_note(report, each)});
@@ -82,10 +103,9 @@ Status<> print_volumes(Context& context, const Apps& apps, bool json) {
 }
 
 int list_volumes_command(Context& context, const Arguments& arguments) {
-  Flags flags(
-      "apps volumes [list] [options]",
-      "Lists the local volumes and writable bind mounts with their nodes, sizes and last backups, also those of "
-      "removed applications. Then lists the backups, restores and moves of the last two hours.");
+  Flags flags("apps volumes [list] [options]",
+              "Lists each copy of a local volume or writable bind mount with its node, size and last backup, also for "
+              "removed applications. Then lists the backups, restores and moves of the last two hours.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -94,20 +114,61 @@ int list_volumes_command(Context& context, const Arguments& arguments) {
 
 int delete_volume_command(Context& context, const Arguments& arguments) {
   cluster::Consent consent;
+  std::vector<std::string> nodes;
   Flags flags("apps volumes delete [options] VOLUME",
               "Deletes the files of a volume that no service uses. For a volume that was lost with its node, lets its "
               "tasks start with an empty one. Backups stay.");
   AppsCommand command(context, flags);
+  flags.list("node", &nodes, "INSTANCE",
+             "Delete only this node's copy. If the volume is split, its services then get the other copy.");
   flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation. Needs -allow-data-loss.");
   flags.boolean("allow-data-loss", &consent.allow_data_loss, "Let -auto-approve delete the data.");
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   const std::string& volume = command.rest[0];
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    const std::string id = TRY(cluster::request_deletion(apps, volume, consent));
+    const std::string node = TRY(one_node(nodes));
+    const std::string id = TRY(cluster::request_deletion(apps, volume, node, consent));
     return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
       if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to delete " + volume, job.error);
-      apps.reporter.say(volume + " is deleted.");
+      apps.reporter.say(volume + (node.empty() ? "" : " on " + node) + " is deleted.");
+      if (!node.empty()) apps.reporter.note("To see whether all services have their volumes, run \"terrace status\".");
+      return {};
+    });
+  });
+}
+
+int create_volume_command(Context& context, const Arguments& arguments) {
+  Flags flags(
+      "apps volumes create [options] NAME VOLUME...",
+      "Lets an application start with empty volumes, although terrace knows of earlier data: a backup, or "
+      "another volume at the same path. Repeats the deploy that was refused for that. Backups and named volumes stay.");
+  AppsCommand command(context, flags);
+  command.add_wait_flags();
+  if (auto code = command.parse(arguments)) return *code;
+  const std::set<std::string> volumes(command.rest.begin() + 1, command.rest.end());
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    return command.await(apps, TRY(cluster::create_volumes(apps, command.rest[0], volumes)));
+  });
+}
+
+int move_volume_command(Context& context, const Arguments& arguments) {
+  std::vector<std::string> nodes;
+  Flags flags("apps volumes move [options] VOLUME INSTANCE",
+              "Moves a volume to another node, with its services and their other volumes. The services stop while the "
+              "last changes are copied. It needs backups.");
+  AppsCommand command(context, flags);
+  flags.list("node", &nodes, "INSTANCE", "Move this node's copy, if the volume has several.");
+  command.add_wait_flags(kDataJobTimeout);
+  if (auto code = command.parse(arguments)) return *code;
+  const std::string& volume = command.rest[0];
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    const std::string node = TRY(one_node(nodes));
+    const std::string target = TRY(one_node({command.rest[1]}));
+    const std::string id = TRY(cluster::request_move(apps, volume, node, target));
+    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
+      if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to move " + volume, job.error);
+      apps.reporter.say(fmt::format("{} is on {}.", volume, target));
       return {};
     });
   });
@@ -115,6 +176,8 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
 
 constexpr Command kVolumeCommands[] = {
     {"list", "List the volumes (the default)", list_volumes_command},
+    {"create", "Start with an empty volume in place of earlier data", create_volume_command},
+    {"move", "Move a volume to another node", move_volume_command},
     {"delete", "Delete the files of a volume", delete_volume_command},
 };
 
@@ -171,6 +234,7 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
 
 int apps_restore_command(Context& context, const Arguments& arguments) {
   cluster::RestoreOptions options;
+  std::vector<std::string> nodes;
   Flags flags(
       "apps restore [options] NAME [BACKUP]",
       "Replaces an application's volumes and database by those of a backup, by default the newest. The application "
@@ -179,6 +243,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   AppsCommand command(context, flags);
   flags.text("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
   flags.text("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
+  flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
   flags.text("certs", &options.certs, "DIR",
              "The folder certs/ of the cluster that took the backup, if it is another one.");
   flags.boolean("skip-backup", &options.skips_backup, "Don't back up the present data first.");
@@ -189,6 +254,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   if (command.rest.size() == 2) options.backup = command.rest[1];
   options.ask_passphrase = [&] { return ask_passphrase(context, false); };
   return command.run(true, [&](Apps& apps) -> Result<int> {
+    options.node = TRY(one_node(nodes));
     const std::string id = TRY(cluster::request_restore(apps, options));
     return finish_job(context, command, apps, id,
                       [&](const DataJobReport& job) { return conclude_restore(apps, job); });

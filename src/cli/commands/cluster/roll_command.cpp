@@ -49,8 +49,8 @@ int roll_command(Context& context, const Arguments& arguments) {
                 "changed, so the next apply restores the new ones.");
   flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
   flags.boolean("allow-data-loss", &options.allow_data_loss,
-                "Go on if a volume fails to move. In a cluster with protect_data, also let -auto-approve delete "
-                "volumes that can't move.");
+                "Give up a volume whose move fails a second time. In a cluster with protect_data, also let "
+                "-auto-approve delete the listed volumes that can't move.");
   flags.integer("max-surge", &max_surge, "N",
                 "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. For etcd, always 1 "
                 "with a single member and otherwise 0.");

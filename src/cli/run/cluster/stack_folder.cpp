@@ -146,10 +146,13 @@ bool StackGuard::approve(const plan::Plan& plan, const RunFlags& flags, Diagnost
       TRY(directory.reporter.confirm(cluster::loss_question(directory.values(), losses_)));
     // Without changes, an apply still saves what the refresh has found.
     const bool concerns_others = plan::has_changes(plan) || cluster::has_shared_states(directory.stacks());
-    if (!flags.lock || !concerns_others || !directory.was_created("s3")) return {};
-    TRY(lock(stack, flags.lock_timeout));
+    if (flags.lock && concerns_others && directory.was_created("s3")) TRY(lock(stack, flags.lock_timeout));
+    if (!losses_.exposed.empty()) {
+      TRY(directory.connect());
+      TRY(cluster::check_termination(directory.cluster(), losses_, losses_.exposed));
+    }
     // The lock would keep its own bucket from being deleted.
-    if (cluster::destroys_bucket({{stack, &plan}}, directory.bucket("cloudinit"))) lock_.reset();
+    if (lock_ && cluster::destroys_bucket({{stack, &plan}}, directory.bucket("cloudinit"))) lock_.reset();
     return {};
   };
   return in_cluster(step, diagnostics);

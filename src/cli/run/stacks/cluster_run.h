@@ -132,7 +132,6 @@ class ClusterRun final : public cluster::StacksRun {
   Context& context_;
   ClusterAccess& access_;
   RunFlags flags_;
-  cluster::Losses losses_;  // as approved
   apply::InputFiles inputs_;
   Providers providers_;
   StackErrors errors_;

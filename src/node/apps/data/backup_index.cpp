@@ -30,6 +30,7 @@ Task<Status<>> BackupIndex::read(std::string bucket) {
   Result<BackupListing> listed = co_await catch_exceptions(list_backups(store, all, listing_));
   due_ = clock_.monotonic() + (listed.ok() && listed->damaged.empty() ? kIndexInterval : kIndexRetryDelay);
   failures_ = listed.ok() ? 0 : failures_ + 1;
+  if (!listed.ok() && listed.error().code == Error::kNotFound && !backups_) backups_.emplace();  // there is no bucket
   if (!listed.ok()) co_return Failure{error_ = listed.error()};
   if (number != reads_) co_return Status<>();
   listing_ = std::move(*listed);

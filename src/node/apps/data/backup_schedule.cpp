@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "compose/cron.h"
 #include "compose/labels.h"
+#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 
@@ -28,6 +29,15 @@ bool may_retry(const DataOutcome& outcome, int64_t now) {
 bool lacks_backup(const BackupState& state, int64_t time) {
   const Result<compose::CronLine, std::string> cron = compose::CronLine::parse(state.schedule);
   return cron.ok() && cron->last_due(time).value_or(0) > state.covered;
+}
+
+// Returns whether the backup has data of a volume that has started empty since, or is gone without an operator's word.
+bool has_earlier_data(const DataView& view, const AppBackup& backup) {
+  return std::ranges::any_of(backup.volumes(), [&](const std::string& volume) {
+    const std::vector<const VolumeCopy*> copies = copies_of(view.ledger, backup.app, volume);
+    if (copies.empty()) return !view.ledger.deleted.contains(volume);
+    return copies.front()->is_lost() || copies.front()->born > backup.time;
+  });
 }
 
 }  // namespace
@@ -64,7 +74,8 @@ std::set<std::string> expired_backups(const DataView& view, const std::string& a
   std::map<BackupKind, uint64_t> newer;
   const std::vector<const AppBackup*> own = own_backups(view, app, state);
   for (const AppBackup* backup : std::views::reverse(own)) {
-    if (newer[backup->kind]++ >= view.stacks.backups->keep) expired.insert(backup->id);
+    if (!has_earlier_data(view, *backup) && newer[backup->kind]++ >= view.stacks.backups->keep)
+      expired.insert(backup->id);
   }
   return expired;
 }

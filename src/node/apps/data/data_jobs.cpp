@@ -13,6 +13,8 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/tasks/placement.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/holds.h"
 
 namespace terrace::node {
 
@@ -30,10 +32,15 @@ constexpr int64_t kHandoverTimeoutSeconds = 1800;  // of a copy for which the se
 constexpr int64_t kRestartTimeoutSeconds = 600;
 constexpr int64_t kRestartGraceSeconds = 60;  // for a service that reports an error
 constexpr int64_t kSteadySeconds = 10;        // a task that crashes also runs for a moment
+constexpr int64_t kCleanupRetrySeconds = 300;
 constexpr size_t kNodesPerAutomaticJob = 4;
 
 bool is_move(const DataJob& job) {
   return job.request.kind == DataJobKind::kMove;
+}
+
+bool is_deletion(const DataRequest& request) {
+  return request.kind == DataJobKind::kDelete || request.kind == DataJobKind::kErase;
 }
 
 bool concerns(const DataRequest& request, const std::string& app) {
@@ -51,7 +58,8 @@ bool must_be_finished(const DataJob& job) {
 }
 
 void add_error(DataJob& job, std::string why) {
-  why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));
+  const bool begins_with_name = why.find_first_of("_-") < why.find(' ') || why.starts_with(job.request.app + " ");
+  if (!begins_with_name) why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));
   job.error += (job.error.empty() ? "" : " ") + why + (why.ends_with('.') ? "" : ".");
 }
 
@@ -96,10 +104,10 @@ void add_job(const DataView& view, DataBook& book, const std::string& id, const 
   DataJob& job = book.jobs.emplace_back(DataJob{id, request, is_automatic});
   job.since = view.now;
   job.from = request.instance;
-  job.steps = {{request.kind == DataJobKind::kDelete ? Kind::kHold : Kind::kPrepare}};
+  job.steps = {{is_deletion(request) ? Kind::kHold : Kind::kPrepare}};
   if (view.now - request.time >= kRequestLifeSeconds) add_error(job, "it was requested more than an hour ago");
   if (request.kind == DataJobKind::kOther) add_error(job, "the agent of the swarm's leader is too old for it");
-  if (request.kind != DataJobKind::kDelete && !view.stacks.backups) add_error(job, "the cluster has no backups");
+  if (!is_deletion(request) && !view.stacks.backups) add_error(job, "the cluster has no backups");
   if (!job.error.empty()) end_job(view, book, job);
 }
 
@@ -122,7 +130,7 @@ Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state
     case DataJobKind::kBackup:
       // It would become the newest backup, and in time push out those that have the volume.
       if (const std::set<std::string> lost = view.lost_volumes(app); !lost.empty())
-        return Failure{fmt::format("{} is lost, and must be restored first", fmt::join(lost, ", "))};
+        return Failure{fmt::format("the lost data of {} must be restored first", fmt::join(lost, ", "))};
       return plan_backup(view, app);
     case DataJobKind::kRestore:
       if (view.is_deployed(app) || job.request.first.version.empty()) return DataSteps{{Kind::kHold}};
@@ -143,28 +151,29 @@ Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state
 
 Result<DataSteps> steps_after_holding(const DataView& view, const DataJob& job) {
   if (job.request.kind == DataJobKind::kRestore) return plan_restore(view, job.request);
-  if (job.request.kind == DataJobKind::kDelete) return plan_deletion(view, job.request);
-  const std::set<std::string>& volumes = job.step().volumes;
-  const std::string& to = job.steps.back().instance;
-  const auto may_run_there = [&](const Service* service) {
-    return view.is_ready(to) && satisfies(*view.node_of(to), service->own_constraints());
-  };
-  if (view.movable_volumes(job.request.app, job.from) != volumes ||
-      overlap(view.volumes_of(job.request.app)[to], volumes) ||
-      !std::ranges::all_of(view.users_of(job.request.app, volumes), may_run_there))
-    return Failure{std::string("the application or its new node has changed during the first copy")};
+  if (is_deletion(job.request)) return plan_deletion(view, job.request);
+  TRY(check_move(view, job.request.app, job.from, job.steps.back().instance, job.step().volumes));
   return DataSteps();
 }
 
-void note_result(DataBook& book, DataJob& job, const StepResult& result, int64_t now) {
+BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult& result) {
+  const DataStep& step = job.step();
+  BackupPart part{result.snapshot, result.bytes, step.instance, step.volumes, result.pause};
+  for (const std::string& volume : step.volumes) {
+    if (const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.instance))
+      part.copies[volume] = {copy->id, copy->number, services_of(*copy)};
+  }
+  return part;
+}
+
+void note_result(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
   const DataStep& step = job.step();
   BackupState& state = book.apps[job.request.app];
   if (step.kind == Kind::kPrepare) {
-    if (std::exchange(state.key, result.key) != result.key) state.check = state.prune = {now};
+    if (std::exchange(state.key, result.key) != result.key) state.check = state.prune = {view.now};
     job.backup.is_sealed = result.is_sealed;
   }
-  if (step.kind == Kind::kSave)
-    job.backup.parts.push_back({result.snapshot, result.bytes, step.instance, step.volumes, result.pause});
+  if (step.kind == Kind::kSave) job.backup.parts.push_back(saved_part(view, job, result));
   if (step.kind == Kind::kSaveDump) job.backup.database = {result.snapshot, result.bytes};
   if (step.kind == Kind::kCopyOut) {
     job.snapshot = result.snapshot;
@@ -175,10 +184,7 @@ void note_result(DataBook& book, DataJob& job, const StepResult& result, int64_t
     state.doomed.erase(job.backup.id);
     if (job.backup.kind != BackupKind::kBeforeRestore) state.covered = job.backup.time;
   }
-  if (step.kind == Kind::kClaim || step.kind == Kind::kErase)
-    book.obsolete[step.instance].insert(step.volumes.begin(), step.volumes.end());
-  if (step.kind == Kind::kSwitch && is_move(job))
-    book.obsolete[std::exchange(job.from, step.instance)].insert(step.volumes.begin(), step.volumes.end());
+  if (step.kind == Kind::kSwitch && is_move(job)) job.from = step.instance;
   if (step.kind == Kind::kForget) state.doomed.clear();
   if (step.kind == Kind::kCheck) ++state.checks;
 }
@@ -193,6 +199,10 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
     return view.is_ready(job.request.instance) ? back : DataSteps();
   }
   DataSteps steps;
+  // The ledger has the other nodes' copies already, so they must get their files.
+  for (size_t i = job.next + 1; i < job.steps.size() && step.kind == Kind::kSwap; ++i) {
+    if (job.steps[i].kind == Kind::kSwap) steps.push_back(job.steps[i]);
+  }
   for (size_t i = 0; i <= job.next; ++i) {
     const DataStep& done = job.steps[i];
     if (done.kind == Kind::kCreate && !job.has_replaced) steps.push_back({Kind::kRemove});
@@ -209,20 +219,46 @@ bool awaits_node(const DataView& view, DataJob& job, const Error& error) {
   return view.now - job.since < kNodeWaitSeconds;
 }
 
-// A copy is in use again once the ledger or a task has it.
+// The ledger has taken them over.
 void forget_obsolete_copies(const DataView& view, DataBook& book) {
-  if (book.obsolete.empty()) return;
-  std::map<std::string, std::string> instances = instances_by_node(view.docker.nodes);
-  NodeVolumes used = volumes_by_instance(view.ledger, DockerView());
-  for (const SwarmTask& task : view.docker.tasks) {
-    if (task.should_run()) used[instances[task.node_id]].insert(task.spec.volumes.begin(), task.spec.volumes.end());
+  for (auto& each : book.obsolete) {
+    std::erase_if(each.second,
+                  [&](const std::string& volume) { return copy_on(view.ledger, volume, each.first) != nullptr; });
   }
-  const auto erases = [](const DataJob& job) { return job.is_active() && job.request.kind == DataJobKind::kDelete; };
-  if (std::ranges::any_of(book.jobs, erases)) return;  // the ledger has its volume until its last step
-  for (auto& [instance, volumes] : book.obsolete)
-    std::erase_if(volumes, [&, &own = used[instance]](const std::string& each) { return own.contains(each); });
   std::erase_if(book.obsolete,
                 [&](const auto& each) { return each.second.empty() || view.node_of(each.first) == nullptr; });
+}
+
+void add_automatic_job(const DataView& view, DataBook& book, DataJobKind kind, const std::string& app) {
+  const std::string id = short_hash(fmt::format("{} {} {}", app, view.now, book.jobs.size())).substr(0, 8);
+  add_job(view, book, id, {kind, app, view.now}, true);
+}
+
+void begin_cleanups(const DataView& view, DataBook& book) {
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.state != CopyState::kObsolete || copy.is_empty || is_busy(book, copy.app)) continue;
+    const auto has_just_failed = [&](const DataJob& job) {
+      return job.request.kind == DataJobKind::kErase && job.request.app == copy.app &&
+             job.state == DataJobState::kFailed && view.now - job.since < kCleanupRetrySeconds;
+    };
+    DataSteps steps = plan_cleanup(view, copy.app);
+    if (steps.empty() || std::ranges::any_of(book.jobs, has_just_failed)) continue;
+    add_automatic_job(view, book, DataJobKind::kErase, copy.app);
+    book.jobs.back().steps = std::move(steps);
+  }
+}
+
+// Only an operator's deletion or restore may change the files of a copy that counts.
+Status<> check_overwritten(const DataView& view, const DataJob& job) {
+  const DataStep& step = job.step();
+  const bool is_requested = is_deletion(job.request) && !job.is_automatic;
+  if (is_requested || (step.kind != Kind::kErase && step.kind != Kind::kCopyIn)) return {};
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.instance == step.instance && step.volumes.contains(copy.name) && copy.is_live() &&
+        !(copy.is_found && step.kind == Kind::kCopyIn))
+      return Failure{"the node has another volume " + copy.name};
+  }
+  return {};
 }
 
 }  // namespace
@@ -236,19 +272,18 @@ void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& 
     const bool must_wait = is_busy(book, request.app) || (request.source && is_busy(book, request.source->app));
     if (!must_wait && std::ranges::count(book.jobs, id, &DataJob::id) == 0) add_job(view, book, id, request, false);
   }
+  begin_cleanups(view, book);
   // restic takes a good part of a small node.
   const size_t limit = 1 + view.docker.nodes.size() / kNodesPerAutomaticJob;
   for (const auto& [app, state] : book.apps) {
     if (std::cmp_greater_equal(std::ranges::count_if(book.jobs, &DataJob::is_active), limit)) break;
-    if (const std::optional<DataJobKind> kind = due_job(view, app, state); kind && !is_busy(book, app)) {
-      const std::string id = short_hash(fmt::format("{} {} {}", app, view.now, book.jobs.size())).substr(0, 8);
-      add_job(view, book, id, {*kind, app, view.now}, true);
-    }
+    if (const std::optional<DataJobKind> kind = due_job(view, app, state); kind && !is_busy(book, app))
+      add_automatic_job(view, book, *kind, app);
   }
 }
 
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
-  note_result(book, job, result, view.now);
+  note_result(view, book, job, result);
   BackupState& state = book.apps[job.request.app];
   Result<DataSteps> more = DataSteps();
   if (job.step().kind == Kind::kPrepare) more = steps_after_preparing(view, state, job);
@@ -279,9 +314,28 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   const DataSteps cleanup = steps_after_failure(view, job);
   job.steps.resize(job.next + 1);
   job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
-  job.stopped.clear();
-  job.holds = kind == Kind::kStart;
+  if (kind != Kind::kSwap) job.stopped.clear();
+  job.holds = kind == Kind::kStart || kind == Kind::kSwap;
   go_on(view, book, job);
+}
+
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service) {
+  const uint64_t replicas = wanted_replicas(service);
+  nlohmann::json spec = service.spec;
+  if (job != nullptr && job->stopped.contains(service.name)) {
+    if (service.replicas == 0) return std::nullopt;
+    spec["Labels"][kStoppedLabel] = std::to_string(replicas);
+    spec["Labels"].erase(kMovingLabel);
+    spec["Mode"]["Replicated"]["Replicas"] = 0;
+    return spec;
+  }
+  // A deploy starts it after its migrations.
+  if (!service.labels.contains(kStoppedLabel) || (job != nullptr && job->step().kind == Kind::kRedeploy))
+    return std::nullopt;
+  spec = held_spec(view.docker, view.ledger, service).value_or(spec);
+  spec["Labels"].erase(kStoppedLabel);
+  spec["Mode"]["Replicated"]["Replicas"] = replicas;
+  return spec;
 }
 
 Run run_of(const DataJob& job) {
@@ -314,6 +368,7 @@ bool are_tasks_stopped(const DataView& view, const DataJob& job) {
 Result<bool> may_run(const DataView& view, const DataJob& job) {
   const std::string& instance = job.step().instance;
   const int64_t waited = view.now - job.since;
+  TRY(check_overwritten(view, job));
   if (view.is_ready(instance))
     return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
   const bool is_urgent = (is_move(job) && job.holds) || job.step().kind == Kind::kDiscard;
@@ -324,7 +379,11 @@ Result<bool> may_run(const DataView& view, const DataJob& job) {
 
 Result<bool> have_started(const DataView& view, const DataJob& job, const std::vector<ServiceView>& services) {
   const std::string& instance = job.step().instance;
-  if (!overlap(view.volumes_of(job.request.app)[instance], job.step().volumes)) return Failure{instance + " is gone"};
+  const auto is_there = [&](const std::string& volume) {
+    const VolumeCopy* copy = copy_on(view.ledger, volume, instance);
+    return copy != nullptr && !copy->is_lost();
+  };
+  if (std::ranges::none_of(job.step().volumes, is_there)) return Failure{instance + " is gone"};
   const int64_t waited = view.now - job.since;
   for (const ServiceView& each : services) {
     const bool runs = each.desired > 0 && each.running >= each.desired;

@@ -34,6 +34,10 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
 // `why` is a sentence without its capital and its period. With `is_lost`, it is unknown what the step's run has done.
 void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost = false);
 
+// Returns the spec that stops a service for its application's job, or starts it again, if either is due. `job` may be
+// null.
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service);
+
 // Returns the run of the job's present step.
 Run run_of(const DataJob& job);
 // Returns whether all tasks have ended that must not run during the job's present step.

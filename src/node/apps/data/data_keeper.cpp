@@ -24,35 +24,10 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
   return found == book.jobs.end() ? nullptr : &*found;
 }
 
-// Returns the spec that stops a service for its application's job, or starts it again, if either is due.
-std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service) {
-  const uint64_t replicas = wanted_replicas(service);
-  const bool is_stopped = service.labels.contains(kStoppedLabel);
-  const bool must_stop = job != nullptr && job->stopped.contains(service.name);
-  nlohmann::json spec = service.spec;
-  if (must_stop) {
-    if (service.replicas == 0) return std::nullopt;
-    spec["Labels"][kStoppedLabel] = std::to_string(replicas);
-    spec["Labels"].erase(kMovingLabel);
-    spec["Mode"]["Replicated"]["Replicas"] = 0;
-    return spec;
-  }
-  // A deploy starts it after its migrations.
-  if (!is_stopped || (job != nullptr && job->step().kind == DataStep::kRedeploy)) return std::nullopt;
-  spec["Labels"].erase(kStoppedLabel);
-  spec["Mode"]["Replicated"]["Replicas"] = replicas;
-  return held_spec({}, parse_service_spec(spec), view.ledger, view.docker.nodes).value_or(spec);
-}
-
 }  // namespace
 
 DataView DataKeeper::view() const {
-  return {whole_seconds(parts_.loop.clock().wall()),
-          parts_.observed.docker(),
-          parts_.volumes.ledger(),
-          parts_.observed.records(),
-          parts_.stacks.settings(),
-          index_.backups()};
+  return {parts_.volumes.view(), parts_.volumes.ledger(), parts_.stacks.settings()};
 }
 
 const Run* DataKeeper::booked_run(const DataJob& job) const {
@@ -95,19 +70,15 @@ Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
   co_return data_run_spec(view(), book_.value(), *job, std::move(*access));
 }
 
-bool DataKeeper::can_return(const VolumeHome& home) const {
-  if (!parts_.stacks.was_read() || !is_loaded()) return true;
-  if (!parts_.stacks.settings().backups) return false;
-  if (index_.backups() == nullptr) return true;
-  const DataJob* job = active_job(book_.value(), home.app);
-  if (job != nullptr && job->request.kind == DataJobKind::kMove && job->holds) return true;
-  return std::ranges::any_of(home.volumes,
-                             [&](const std::string& each) { return view().backed_up(home.app, each) > 0; });
+const AppBackups* DataKeeper::backups() const {
+  static const AppBackups kNone;
+  if (!parts_.stacks.was_read()) return nullptr;
+  return parts_.stacks.settings().backups ? index_.backups() : &kNone;
 }
 
 void DataKeeper::add_to(AppsReport& report) const {
   if (!is_loaded() || !parts_.volumes.is_loaded() || !parts_.stacks.was_read()) return;
-  add_data_report(report, view(), book_.value(), parts_.observed.reports());
+  add_data_report(report, view(), book_.value());
   if (parts_.stacks.settings().backups)
     std::ranges::move(index_.problems(), std::back_inserter(report.data.value().problems));
 }
@@ -186,7 +157,7 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
     warnings_.check("reading the requests for jobs on data", read);
   }
   DataBook book = book_.value();
-  const bool has_data = !parts_.volumes.ledger().empty() || !book.jobs.empty() ||
+  const bool has_data = parts_.volumes.needs_backups() || !book.jobs.empty() ||
                         std::ranges::any_of(book.apps, [](const auto& each) { return !each.second.key.empty(); });
   if (const auto& backups = parts_.stacks.settings().backups; backups && has_data) index_.refresh(backups->bucket);
   for (DataJob& job : book.jobs) {
@@ -201,7 +172,13 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
     }
   }
   begin_jobs(view(), requests_, book);
-  if (book != book_.value()) CO_TRY(co_await write(book));
+  if (book != book_.value()) {
+    CO_TRY(co_await write(book));
+    // At once, so that no deploy takes the node of a copy. If this fails, the next pass does it.
+    VolumeLedger ledger = parts_.volumes.ledger();
+    follow_fills(book, ledger);
+    (void)co_await parts_.volumes.store(std::move(ledger));
+  }
   std::erase_if(background_, [&](const auto& each) {
     return std::ranges::none_of(book.jobs,
                                 [&](const DataJob& job) { return job.is_active() && run_of(job).id == each.first; });

@@ -45,8 +45,8 @@ class DataKeeper final : public DataRuns {
 
   bool is_loaded() const { return book_.is_loaded(); }
   const DataBook& book() const { return book_.value(); }
-  // Returns whether a home's data can be brought back, or may: see next_ledger().
-  bool can_return(const VolumeHome& home) const;
+  // Returns VolumeView::backups.
+  const AppBackups* backups() const;
   void add_to(AppsReport& report) const;
 
   std::optional<std::vector<Run>> wanted_runs() const override;

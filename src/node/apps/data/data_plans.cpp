@@ -1,22 +1,64 @@
+// restore_plan.cpp has plan_restore().
 #include "node/apps/data/data_plans.h"
 
 #include <algorithm>
-#include <optional>
-#include <tuple>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/try.h"
 #include "node/apps/tasks/placement.h"
-#include "node/apps/tasks/volume_lock.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/rollout.h"
 
 namespace terrace::node {
 
 namespace {
 
 using Names = std::set<std::string>;
-using Services = std::vector<const Service*>;
+
+// The node that a volume has left is usually terminated by then, and must not wait for its cleanup.
+constexpr int64_t kObsoleteKeptSeconds = 300;
+
+Result<std::string> move_target(const DataView& view, const DataRequest& request, const Names& volumes) {
+  NodeNeed need{.users = view.users_on(request.app, request.instance, volumes), .avoided = request.avoided};
+  for (const std::string& volume : volumes) need.bytes += view.bytes_of(volume, request.instance).value_or(0);
+  need.only = request.target;
+  need.forbidden[request.instance] = "is the node to leave";
+  for (const std::string& instance : request.forbidden) need.forbidden[instance] = "is leaving";
+  const SwarmNode* target = request.target.empty() ? nullptr : view.node_of(request.target);
+  for (const VolumeUser& user : need.users) {
+    if (target != nullptr && target->role != "etcd" && !satisfies(*target, user.constraints))
+      return Failure{
+          fmt::format("the running version of {} excludes {}. First deploy it with constraints that allow both nodes",
+                      user.name, request.target)};
+  }
+  return node_for_copies(view, request.app, volumes, std::move(need));
+}
+
+Status<> check_unused(const DataView& view, const VolumeCopy& copy) {
+  const auto runs = [](const VolumeUser& user) { return user.replicas > 0; };
+  const bool is_used = std::ranges::any_of(view.users_on(copy.app, copy.instance, {copy.name}), runs);
+  if (!view.is_tied(copy) && !is_used) return {};
+  return Failure{fmt::format("a service uses {} on {}", copy.name, copy.instance)};
+}
+
+// A replica's copy would take its place, and the rest of its group could then not be restored next to it.
+Status<> check_lost_alone(const DataView& view, const VolumeCopy& lost) {
+  if (copies_of(view.ledger, lost.app, lost.name).size() == 1 || is_split(view.ledger, lost.app, lost.name)) return {};
+  for (Names group : view.groups_on(lost.app, lost.instance)) {
+    std::erase_if(group, [&](const std::string& volume) {
+      const VolumeCopy* copy = own_copy(view.ledger, lost.app, volume, lost.instance);
+      return copy == nullptr || !copy->is_lost();
+    });
+    if (group.contains(lost.name) && group.size() > 1)
+      return Failure{fmt::format("the volumes {} were lost together. Restore them, or run \"{}\"",
+                                 fmt::join(group, ", "), create_command(lost.app, group))};
+  }
+  return {};
+}
+
+}  // namespace
 
 Status<> require_ready(const DataView& view, const std::string& instance, const Names& volumes) {
   if (view.is_ready(instance)) return {};
@@ -24,90 +66,35 @@ Status<> require_ready(const DataView& view, const std::string& instance, const 
                    fmt::format("the node {}, which has {}, is not ready", instance, fmt::join(volumes, ", ")));
 }
 
-// Returns a ready node that the services may run on. It prefers a worker, then one with few volumes.
-std::optional<std::string> choose_node(const DataView& view, const Services& services, const Names& forbidden,
-                                       const Names& avoided) {
-  NodeVolumes used = volumes_by_instance(view.ledger, view.docker);
-  std::set<std::tuple<bool, bool, size_t, std::string>> choices;
-  for (const SwarmNode& node : view.docker.nodes) {
-    const std::string& instance = node.instance;
-    const auto is_allowed = [&](const Service* each) { return satisfies(node, each->own_constraints()); };
-    if (instance.empty() || !node.is_schedulable() || forbidden.contains(instance) ||
-        !std::ranges::all_of(services, is_allowed))
-      continue;
-    choices.emplace(avoided.contains(instance), node.role != "worker", used[instance].size(), instance);
-  }
-  return choices.empty() ? std::nullopt : std::optional(std::get<std::string>(*choices.begin()));
-}
-
-Names instances_with(const NodeVolumes& copies, const Names& volumes) {
-  Names found;
-  for (const auto& [instance, names] : copies) {
-    if (overlap(names, volumes)) found.insert(instance);
-  }
-  return found;
-}
-
-// Splits volumes into groups that must be on one node, because a service mounts several of them.
-std::vector<Names> groups_of(const Names& volumes, const Services& services) {
-  std::vector<Names> groups;
-  for (const Service* service : services) {
-    Names group = service->task.volumes;
-    for (Names& other : groups) {
-      if (!overlap(other, group)) continue;
-      group.merge(other);
-      other.clear();
-    }
-    groups.push_back(std::move(group));
-  }
-  std::erase_if(groups, [&](const Names& group) { return !overlap(group, volumes); });
-  return groups;
-}
-
-// Returns a step of the kind kFetch for each copy of a volume that the backup has and that a service mounts.
-Result<DataSteps> place_volumes(const DataView& view, const std::string& app, const AppBackup& source) {
-  const NodeVolumes present = view.volumes_of(app);
-  NodeVolumes placed;
-  DataSteps steps;
-  for (const BackupPart& part : source.parts) {
-    Names volumes;
-    for (const std::string& each : part.volumes) volumes.insert(renamed_volume(each, source.app, app));
-    for (const Names& group : groups_of(volumes, view.services_of(app))) {
-      Names own;
-      std::ranges::set_intersection(group, volumes, std::inserter(own, own.end()));
-      const Names taken = instances_with(placed, own);
-      Names homes = instances_with(present, group);
-      std::erase_if(homes, [&](const std::string& each) { return taken.contains(each); });
-      std::optional<std::string> instance = choose_node(view, view.users_of(app, group), taken, {});
-      if (!homes.empty()) instance = homes.contains(part.instance) ? part.instance : *homes.begin();
-      if (!instance)
-        return fail_with(kLacksNode, fmt::format("no ready node meets the constraints for {}", fmt::join(own, ", ")));
-      TRY(require_ready(view, *instance, own));
-      placed[*instance].insert(own.begin(), own.end());
-      steps.push_back({DataStep::kFetch, *instance, own, part.snapshot});
-    }
-  }
-  return steps;
-}
-
-void add_as(DataSteps& steps, const DataSteps& places, DataStep::Kind kind) {
-  for (DataStep step : places) {
-    step.kind = kind;
-    steps.push_back(std::move(step));
-  }
-}
-
-}  // namespace
-
-std::string renamed_volume(const std::string& volume, const std::string& from, const std::string& to) {
-  if (from == to) return volume;
-  return volume.starts_with(from + "_") ? to + volume.substr(from.size()) : "";
-}
-
 Result<std::string> any_node(const DataView& view) {
-  const std::optional<std::string> found = choose_node(view, {}, {}, {});
-  if (!found) return fail_with(kLacksNode, "no worker is ready");
+  const Result<std::string, NoNode> found = choose_node(view, view.ledger, {});
+  if (!found.ok()) return fail_with(kLacksNode, "no worker is ready");
   return *found;
+}
+
+Result<std::string> node_for_copies(const DataView& view, const std::string& app, const Names& volumes, NodeNeed need) {
+  need.neighbors = users_in(view.docker.services, app);
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (!volumes.contains(copy.name) || copy.state == CopyState::kObsolete) continue;
+    const std::string advice =
+        fmt::format(", which \"terrace apps volumes delete -node={} {}\" deletes", copy.instance, copy.name);
+    need.forbidden.emplace(copy.instance,
+                           "has another volume " + copy.name + (copy.state == CopyState::kUnused ? advice : ""));
+  }
+  const Result<std::string, NoNode> node = choose_node(view, view.ledger, need);
+  if (node.ok()) return *node;
+  return fail_with(kLacksNode, fmt::format("no node can take {}: {}", fmt::join(volumes, ", "), node.error().why));
+}
+
+DataSteps plan_claim(const DataView& view, const std::string& instance, const Names& volumes) {
+  Names obsolete = volumes;
+  std::erase_if(obsolete, [&](const std::string& volume) {
+    const VolumeCopy* copy = copy_on(view.ledger, volume, instance);
+    return copy == nullptr || !copy->is_leftover() || copy->is_empty;
+  });
+  DataSteps steps = {{DataStep::kErase, instance, obsolete}, {DataStep::kClaim, instance, volumes}};
+  std::erase_if(steps, [](const DataStep& step) { return step.volumes.empty(); });
+  return steps;
 }
 
 Result<DataSteps> plan_backup(const DataView& view, const std::string& app) {
@@ -117,42 +104,8 @@ Result<DataSteps> plan_backup(const DataView& view, const std::string& app) {
     const std::string instance = TRY(any_node(view));
     steps = {{DataStep::kDump, instance}, {DataStep::kSaveDump, instance}};
   }
-  for (const auto& [instance, volumes] : view.volumes_of(app)) steps.push_back({DataStep::kSave, instance, volumes});
+  for (const auto& [instance, volumes] : view.saved_volumes(app)) steps.push_back({DataStep::kSave, instance, volumes});
   steps.push_back({DataStep::kRecord});
-  return steps;
-}
-
-Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request) {
-  const std::string& app = request.app;
-  const AppBackup& source = request.source.value();
-  if (!view.is_deployed(app)) return Failure{app + " is not deployed"};
-  if (source.database && !view.has_database(app)) return Failure{app + " has no database"};
-  const DataSteps fetches = TRY(place_volumes(view, app, source));
-  NodeVolumes present = view.volumes_of(app);
-  DataSteps steps;
-  for (const DataStep& fetch : fetches) {
-    Names added;
-    for (const std::string& volume : fetch.volumes) {
-      if (view.has_other_users(app, volume))
-        return Failure{fmt::format("another application, a job or a global service uses {}", volume)};
-      if (!present[fetch.instance].contains(volume)) added.insert(volume);
-    }
-    if (!added.empty()) steps.push_back({DataStep::kClaim, fetch.instance, added});
-  }
-  const std::string loader = source.database ? TRY(any_node(view)) : "";
-  if (source.database) steps.push_back({DataStep::kConnect, loader});
-  steps.push_back({DataStep::kStop});
-  const bool has_data = !view.volumes_of(app).empty() || view.has_database(app);
-  if (has_data && !request.skips_backup) std::ranges::copy(TRY(plan_backup(view, app)), std::back_inserter(steps));
-  add_as(steps, fetches, DataStep::kFetch);
-  // The database goes first: it can still refuse.
-  if (source.database)
-    steps.insert(steps.end(),
-                 {{DataStep::kFetchDump, loader, {}, source.database->snapshot}, {DataStep::kLoad, loader}});
-  add_as(steps, fetches, DataStep::kSwitch);
-  add_as(steps, fetches, DataStep::kSwap);
-  steps.push_back({DataStep::kRedeploy});
-  if (source.database) steps.push_back({DataStep::kDiscard, loader});
   return steps;
 }
 
@@ -166,87 +119,85 @@ DataSteps plan_handover(const std::string& from, const std::string& to, const Na
 
 Result<DataSteps> plan_move(const DataView& view, const DataRequest& request) {
   const std::string& from = request.instance;
-  const Names volumes = view.movable_volumes(request.app, from);
-  if (volumes.empty()) return Failure{fmt::format("{} has no volume on {} that can move", request.app, from)};
+  Names volumes = view.movable_volumes(request.app, from);
+  std::vector<Names> groups = view.groups_on(request.app, from);
+  std::erase_if(groups, [&](const Names& group) {
+    return !overlap(group, volumes) || (!request.volume.empty() && !group.contains(request.volume));
+  });
+  if (groups.empty()) return Failure{fmt::format("{} has no volume on {} that can move", request.app, from)};
   TRY(require_ready(view, from, volumes));
-  const Services users = view.users_of(request.app, volumes);
-  Names forbidden = instances_with(view.volumes_of(request.app), volumes);
-  forbidden.insert(request.forbidden.begin(), request.forbidden.end());
-  const std::optional<std::string> to = choose_node(view, users, forbidden, request.avoided);
-  if (!to)
-    return Failure{fmt::format("no other ready node meets the constraints for {}, and has no copy of its own",
-                               fmt::join(volumes, ", "))};
-  DataSteps steps = {{DataStep::kClaim, *to, volumes}};
+  if (!request.volume.empty() || !move_target(view, request, volumes).ok()) volumes = groups.front();
+  const std::string to = TRY(move_target(view, request, volumes));
+  DataSteps steps = plan_claim(view, to, volumes);
   Names images;
-  for (const Service* service : users) {
+  for (const Service* service : view.users_of(request.app, volumes)) {
     if (wanted_replicas(*service) > 0 && images.insert(service->task.image).second)
-      steps.push_back({DataStep::kPull, *to, {}, "", service->name});
+      steps.push_back({DataStep::kPull, to, {}, "", service->name});
   }
-  steps.insert(
-      steps.end(),
-      {{DataStep::kCopyOut, from, volumes}, {DataStep::kCopyIn, *to, volumes}, {DataStep::kHold, "", volumes}});
-  std::ranges::copy(plan_handover(from, *to, volumes), std::back_inserter(steps));
+  steps.insert(steps.end(),
+               {{DataStep::kCopyOut, from, volumes}, {DataStep::kCopyIn, to, volumes}, {DataStep::kHold, "", volumes}});
+  std::ranges::copy(plan_handover(from, to, volumes), std::back_inserter(steps));
   return steps;
+}
+
+Status<> check_move(const DataView& view, const std::string& app, const std::string& from, const std::string& to,
+                    const Names& volumes) {
+  const auto is_torn = [&](const Names& group) {
+    return overlap(group, volumes) && !std::ranges::includes(volumes, group);
+  };
+  const auto may_run_there = [&](const VolumeUser& user) { return satisfies(*view.node_of(to), user.constraints); };
+  if (view.is_ready(to) && std::ranges::includes(view.movable_volumes(app, from), volumes) &&
+      std::ranges::none_of(view.groups_on(app, from), is_torn) &&
+      std::ranges::all_of(view.users_on(app, from, volumes), may_run_there))
+    return {};
+  return Failure{std::string("the application or its new node has changed during the first copy")};
 }
 
 Result<DataSteps> plan_deletion(const DataView& view, const DataRequest& request) {
   const Names volume = {request.volume};
-  const auto is_lost = [&](const VolumeHome& home) {
-    return home.app == request.app && home.awaits_restore && home.volumes.contains(request.volume);
-  };
-  if (std::ranges::any_of(view.ledger, is_lost)) return DataSteps{{DataStep::kRelease}};
-  const Services users = view.users_of(request.app, volume);
-  if (view.has_other_users(request.app, request.volume) ||
-      std::ranges::any_of(users, [](const Service* each) { return wanted_replicas(*each) > 0; }))
-    return Failure{"a service uses " + request.volume};
-  DataSteps steps = {{DataStep::kStop, "", volume}};
-  for (const std::string& instance : instances_with(view.volumes_of(request.app), volume))
-    steps.push_back({DataStep::kErase, instance, volume});
-  if (steps.size() == 1) return Failure{fmt::format("{} has no volume {}", request.app, request.volume)};
-  steps.push_back({DataStep::kRelease, "", volume});
+  std::vector<VolumeCopy> copies = view.ledger.copies;
+  std::erase_if(copies, [&](const VolumeCopy& copy) {
+    if (copy.name != request.volume) return true;
+    if (request.instances.empty()) return !copy.belongs_to(request.app);
+    return !request.instances.contains(copy.instance) || (copy.app != request.app && copy.belongs_to(copy.app));
+  });
+  if (std::ranges::any_of(copies, &VolumeCopy::is_lost) && request.instances.empty())
+    std::erase_if(copies, [](const VolumeCopy& copy) { return !copy.is_lost(); });
+  if (copies.empty() || copies.size() < request.instances.size())
+    return Failure{fmt::format("the volume {} has moved, or is deleted already", request.volume)};
+  const bool settles_split = request.kind == DataJobKind::kErase && is_split(view.ledger, request.app, request.volume);
+  DataSteps steps;
+  if (std::ranges::any_of(copies, [](const VolumeCopy& copy) { return copy.is_live() && !copy.services.empty(); }))
+    steps.push_back({DataStep::kStop, "", volume});
+  for (const VolumeCopy& copy : copies) {
+    if (copy.is_lost()) {
+      TRY(check_lost_alone(view, copy));
+    } else {
+      if (!settles_split || view.is_tied(copy)) TRY(check_unused(view, copy));
+      TRY(require_ready(view, copy.instance, volume));
+      steps.push_back({DataStep::kErase, copy.instance, volume});
+    }
+    steps.push_back({DataStep::kRelease, copy.instance, volume});
+  }
   return steps;
 }
 
-VolumeLedger ledger_after_switch(const DataView& view, const std::string& app, const DataStep& step,
-                                 const std::string& from) {
-  VolumeLedger ledger = view.ledger;
-  for (const Service* service : view.users_of(app, step.volumes)) {
-    const auto is_own = [&](const VolumeHome& home) {
-      return home.app == app && home.service == service->name && overlap(home.volumes, step.volumes);
+DataSteps plan_cleanup(const DataView& view, const std::string& app) {
+  NodeVolumes due;
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.app != app || copy.state != CopyState::kObsolete || copy.is_empty) continue;
+    // It may be all that is left of its data.
+    const auto is_silent_successor = [&](const VolumeCopy* other) {
+      return other->id == copy.id && !view.is_ready(other->instance);
     };
-    if (from.empty() && std::ranges::none_of(ledger, is_own))
-      ledger.push_back({app, service->name, service->task.volumes, 0, {}, {}, {}, {}});
+    if (view.now - copy.since >= kObsoleteKeptSeconds && view.is_ready(copy.instance) && !view.is_tied(copy) &&
+        std::ranges::none_of(copies_of(view.ledger, app, copy.name), is_silent_successor))
+      due[copy.instance].insert(copy.name);
   }
-  for (VolumeHome& home : ledger) {
-    if (home.app != app || !overlap(home.volumes, step.volumes)) continue;
-    if (!from.empty() && home.instances.erase(from) + home.gone.erase(from) == 0) continue;
-    if (from.empty()) {
-      home.gone.clear();
-      home.loss.clear();
-    }
-    home.instances.insert(step.instance);
-    home.tasks = std::max<uint64_t>(home.tasks, home.instances.size());
-    home.awaits_restore = home.awaits_restore && !home.gone.empty();
-    home.moved = view.now;
-  }
-  return ledger;
-}
-
-VolumeLedger ledger_after_release(const DataView& view, const DataRequest& request, const DataStep& step) {
-  VolumeLedger ledger = view.ledger;
-  for (VolumeHome& home : ledger) {
-    if (home.app != request.app || !home.volumes.contains(request.volume)) continue;
-    home.moved = view.now;
-    if (!step.volumes.empty()) {
-      home.volumes.erase(request.volume);
-    } else if (home.awaits_restore) {
-      home.gone.clear();
-      home.awaits_restore = false;
-      home.tasks = home.instances.size();  // so that the service may take a new node
-    }
-  }
-  std::erase_if(ledger, [](const VolumeHome& home) { return home.volumes.empty(); });
-  return ledger;
+  DataSteps steps;
+  for (const auto& [instance, volumes] : due)
+    steps.insert(steps.end(), {{DataStep::kErase, instance, volumes}, {DataStep::kRelease, instance, volumes}});
+  return steps;
 }
 
 }  // namespace terrace::node

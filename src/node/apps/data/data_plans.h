@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "node/apps/data/data_view.h"
+#include "node/apps/volumes/node_choice.h"
 
 namespace terrace::node {
 
@@ -18,21 +19,24 @@ inline constexpr Error::Code kLacksNode = Error::kNotFound;
 Result<DataSteps> plan_backup(const DataView& view, const std::string& app);
 // Everything after the application is held. Nothing is replaced before the whole backup has been fetched.
 Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request);
+// If no node fits all groups on the instance, it moves the first.
 Result<DataSteps> plan_move(const DataView& view, const DataRequest& request);
+// Fails if a deploy during the first copy has changed what must move, or where it may.
+Status<> check_move(const DataView& view, const std::string& app, const std::string& from, const std::string& to,
+                    const std::set<std::string>& volumes);
 // The part of a move for which its services are stopped.
 DataSteps plan_handover(const std::string& from, const std::string& to, const std::set<std::string>& volumes);
 Result<DataSteps> plan_deletion(const DataView& view, const DataRequest& request);
+// Erases the application's obsolete copies that are due. There may be none.
+DataSteps plan_cleanup(const DataView& view, const std::string& app);
+
 // For a step that needs no volume, returns a ready worker.
 Result<std::string> any_node(const DataView& view);
-
-// Returns the name that a volume of the application `from` has in the application `to`. It is empty if the volume has a
-// `name` of its own, and so is the same for both.
-std::string renamed_volume(const std::string& volume, const std::string& from, const std::string& to);
-
-// Returns the ledger after a step of the kind kSwitch. `from` is empty for a restore.
-VolumeLedger ledger_after_switch(const DataView& view, const std::string& app, const DataStep& step,
-                                 const std::string& from);
-// The same for kRelease. Without volumes, that step only gives up the copies that are lost.
-VolumeLedger ledger_after_release(const DataView& view, const DataRequest& request, const DataStep& step);
+Status<> require_ready(const DataView& view, const std::string& instance, const std::set<std::string>& volumes);
+// Returns a node for further copies of the volumes: one that has none.
+Result<std::string> node_for_copies(const DataView& view, const std::string& app, const std::set<std::string>& volumes,
+                                    NodeNeed need);
+// Returns the steps that leave empty volumes on the instance, or fail if it has somebody else's.
+DataSteps plan_claim(const DataView& view, const std::string& instance, const std::set<std::string>& volumes);
 
 }  // namespace terrace::node

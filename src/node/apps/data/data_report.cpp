@@ -1,43 +1,36 @@
 #include "node/apps/data/data_report.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include <fmt/format.h>
 
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_jobs.h"
+#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 
 namespace {
 
-std::vector<VolumeReport> volume_reports(const DataView& view, const WorkerReports& workers) {
-  std::map<std::tuple<std::string, std::string, std::string>, VolumeReport> copies;
-  const auto add = [&](const VolumeHome& home, const std::string& name, const std::string& instance, bool is_lost) {
-    const auto [entry, is_new] =
-        copies.try_emplace({home.app, name, instance}, VolumeReport{name, home.app, instance, is_lost});
-    if (!is_new) return;
-    VolumeReport& copy = entry->second;
-    copy.is_supported = is_named_volume(name);
-    copy.is_movable =
-        view.stacks.backups && view.is_ready(instance) && view.movable_volumes(home.app, instance).contains(name);
-    copy.is_used = std::ranges::any_of(view.users_of(home.app, {name}),
-                                       [](const Service* each) { return wanted_replicas(*each) > 0; });
-    copy.backed_up = view.backed_up(home.app, name);
-    if (const auto worker = workers.find(instance); worker != workers.end() && worker->second.volumes.contains(name))
-      copy.bytes = worker->second.volumes.at(name);
-  };
-  for (const VolumeHome& home : view.ledger) {
-    for (const std::string& name : home.volumes) {
-      for (const std::string& instance : home.instances) add(home, name, instance, false);
-      if (!home.awaits_restore) continue;
-      for (const std::string& instance : home.gone) add(home, name, instance, true);
-    }
-  }
-  std::vector<VolumeReport> reports;
-  reports.reserve(copies.size());
-  for (auto& [key, copy] : copies) reports.push_back(std::move(copy));
-  return reports;
+VolumeReport copy_report(const DataView& view, const VolumeCopy& copy) {
+  VolumeReport report{copy.name, copy.app, copy.instance, copy.is_lost()};
+  report.bytes = view.bytes_of(copy.name, copy.instance);
+  report.state = copy.state;
+  report.id = copy.id;
+  report.number = copy.number;
+  report.is_found = copy.is_found;
+  report.is_tied = view.is_tied(copy);
+  if (!copy.belongs_to(copy.app)) return report;
+  const VolumeUsers users = view.users_on(copy.app, copy.instance, {copy.name});
+  report.services = names_of(users);
+  report.is_used = std::ranges::any_of(users, [](const VolumeUser& each) { return each.replicas > 0; });
+  report.is_supported = is_named_volume(copy.name);
+  report.is_movable = view.stacks.backups && view.is_ready(copy.instance) &&
+                      view.movable_volumes(copy.app, copy.instance).contains(copy.name);
+  report.is_split = is_split(view.ledger, copy.app, copy.name);
+  report.backed_up = view.backed_up(copy);
+  return report;
 }
 
 DataJobReport job_report(const DataJob& job) {
@@ -45,6 +38,7 @@ DataJobReport job_report(const DataJob& job) {
   if (job.is_recorded) report.backup = job.backup.id;
   if (job.request.source) report.source = job.request.source->id;
   report.has_replaced = job.has_replaced;
+  if (job.request.kind == DataJobKind::kMove && job.request.volume.empty()) report.instances = {job.request.instance};
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
   report.instances = {job.request.instance, job.from};
@@ -55,11 +49,25 @@ DataJobReport job_report(const DataJob& job) {
 
 }  // namespace
 
-void add_data_report(AppsReport& report, const DataView& view, const DataBook& book, const WorkerReports& workers) {
+std::vector<VolumeReport> volume_reports(const DataView& view) {
+  std::vector<VolumeReport> reports;
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.may_have_data() || copy.is_lost()) reports.push_back(copy_report(view, copy));
+  }
+  std::ranges::sort(reports, {}, [](const VolumeReport& each) { return std::tie(each.app, each.name, each.instance); });
+  return reports;
+}
+
+void add_data_report(AppsReport& report, const DataView& view, const DataBook& book) {
   DataReport& data = report.data.emplace();
   data.has_backups = view.stacks.backups.has_value();
-  data.volumes = volume_reports(view, workers);
-  data.obsolete = book.obsolete;
+  data.volumes = volume_reports(view);
+  NodeVolumes guarded = view.ledger.guarded();
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.is_leftover() && !copy.is_empty) data.leftovers.push_back(copy_report(view, copy));
+    if (!copy.is_lost() && !guarded[copy.instance].contains(copy.name) && !view.is_tied(copy))
+      data.obsolete[copy.instance].insert(copy.name);
+  }
   for (const auto& [app, state] : book.apps) {
     std::ranges::move(backup_problems(view, app, state), std::back_inserter(data.problems));
     const std::vector<const AppBackup*> own = own_backups(view, app, state);
@@ -72,7 +80,9 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
     if (app == report.applications.end()) continue;
     for (ServiceView& service : app->services) {
       // After a restore, it also waits for the migrations.
-      const bool is_awaited = job.is_active() && job.awaited.contains(service.name) && service.running == 0;
+      const bool is_restored = job.has_replaced && service.phase != ServicePhase::kDone && service.desired > 0;
+      const bool is_awaited =
+          job.is_active() && (is_restored || job.awaited.contains(service.name)) && service.running == 0;
       if ((job.stopped.contains(service.name) || is_awaited) && service.phase != ServicePhase::kIdle)
         service.warnings[warning_code::kStopped] = fmt::format("{} is stopped for a {}. {}.", service.name,
                                                                to_string(job.request.kind), data.jobs.back().doing);

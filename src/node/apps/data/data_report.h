@@ -7,7 +7,10 @@
 
 namespace terrace::node {
 
+// Returns the copies that have data, or are lost.
+std::vector<VolumeReport> volume_reports(const DataView& view);
+
 // Sets AppsReport::data, and warns of the services that a job has stopped.
-void add_data_report(AppsReport& report, const DataView& view, const DataBook& book, const WorkerReports& workers);
+void add_data_report(AppsReport& report, const DataView& view, const DataBook& book);
 
 }  // namespace terrace::node

@@ -12,8 +12,10 @@
 #include "base/try.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/restored_copies.h"
 #include "node/apps/data/writer_pause.h"
 #include "node/docker/labels.h"
+#include "node/docker/volume.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -50,7 +52,7 @@ Json data_mounts_of(const DataView& view, const DataJob& job) {
   for (const std::string& volume : step.volumes) mounts.push_back(volume_mount(view, job.request.app, volume));
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
   if (step.volumes.empty() && step.kind != DataStep::kCheck && step.kind != DataStep::kForget)
-    mounts.push_back({{"Type", "volume"}, {"Source", "terrace-dump-" + job.request.app}, {"Target", "/database"}});
+    mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
   return mounts;
 }
 
@@ -61,11 +63,7 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
   std::vector<std::string> words;
   switch (step.kind) {
     case DataStep::kClaim:
-      for (const std::string& volume : step.volumes) {
-        if (!book.obsolete.contains(step.instance) || !book.obsolete.at(step.instance).contains(volume))
-          words.push_back(volume);
-      }
-      return {{"UNKNOWN", joined(words, " ")}};
+      return {{"UNKNOWN", fmt::format("{}", fmt::join(step.volumes, " "))}};
     case DataStep::kSave:
     case DataStep::kSaveDump:
       return {{"TAG", job.backup.id}, {"MAX_PAUSE", std::to_string(view.stacks.backups.value().max_pause)}};
@@ -74,8 +72,12 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       return {{"SNAPSHOT", job.snapshot}, {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
     case DataStep::kFetch:
     case DataStep::kFetchDump:
-      for (const std::string& volume : step.volumes)
-        words.push_back(volume + "=" + renamed_volume(volume, app, job.request.source.value().app));
+      for (const std::string& volume : step.volumes) {
+        const auto copy = std::ranges::find(step.copies, volume, &RestoredCopy::name);
+        words.push_back(
+            volume + "=" +
+            (copy != step.copies.end() ? copy->source : renamed_volume(volume, app, job.request.source.value().app)));
+      }
       return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
     case DataStep::kCheck:
       for (const AppBackup* backup : own_backups(view, app, state)) {

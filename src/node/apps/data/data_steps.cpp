@@ -8,6 +8,7 @@
 #include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/tasks/placement.h"
@@ -123,15 +124,12 @@ DataKeeper::Progress DataKeeper::hold(DataJob& job, bool is_deploying) const {
     return wait_for(false, job.holds ? 0 : waited, "a deploy of the application has not ended");
   }
   const auto is_own = [&](const Run& run) { return run.app == app && run.is_active() && run.kind != RunKind::kData; };
-  return wait_for(std::ranges::none_of(parts_.runs.book().runs, is_own), waited,
-                  "a run of the application has not ended");
+  return wait_for(std::ranges::none_of(parts_.runs.book().runs, is_own) && !view().has_running_job(app), waited,
+                  "a run or a job of the application has not ended");
 }
 
 Task<DataKeeper::Progress> DataKeeper::change_ledger(DataJob job) {
-  VolumeLedger ledger = job.step().kind == DataStep::kSwitch
-                            ? ledger_after_switch(view(), job.request.app, job.step(), job.from)
-                            : ledger_after_release(view(), job.request, job.step());
-  const Status<> written = co_await parts_.volumes.replace(std::move(ledger));
+  const Status<> written = co_await parts_.volumes.store(ledger_after_step(view(), job));
   if (!written.ok()) co_return try_again(written.error());
   co_return done_if(true);
 }

@@ -2,57 +2,13 @@
 
 #include <algorithm>
 
-#include <re2/re2.h>
-
-#include "node/apps/tasks/balance.h"
-#include "node/apps/tasks/volume_lock.h"
-#include "node/docker/labels.h"
+#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
-
-bool is_named_volume(const std::string& name) {
-  static const RE2 kName(R"([a-zA-Z0-9][\w.-]*)");
-  return name.size() < kMaxVolumeNameBytes && RE2::FullMatch(name, kName);
-}
-
-uint64_t wanted_replicas(const Service& service) {
-  return service.labels.contains(kStoppedLabel) ? label_number(service.labels, kStoppedLabel)
-                                                : chosen_replicas(service);
-}
-
-bool DataView::is_deployed(const std::string& app) const {
-  return records.contains(app) && records.at(app).phase != AppPhase::kRemoving;
-}
-
-bool DataView::is_settled(const std::string& app) const {
-  return !records.contains(app) || terrace::is_settled(records.at(app).phase, !services_of(app).empty());
-}
 
 bool DataView::has_database(const std::string& app) const {
   const ListedApp* listed = stacks.find(app);
   return listed != nullptr && listed->database;
-}
-
-const SwarmNode* DataView::node_of(const std::string& instance) const {
-  const SwarmNode* found = nullptr;
-  // A node that has joined again is listed twice for a while.
-  for (const SwarmNode& node : docker.nodes) {
-    if (node.instance == instance && (found == nullptr || node.is_schedulable())) found = &node;
-  }
-  return found;
-}
-
-bool DataView::is_ready(const std::string& instance) const {
-  const SwarmNode* node = node_of(instance);
-  return node != nullptr && node->is_schedulable();
-}
-
-std::vector<const Service*> DataView::services_of(const std::string& app) const {
-  std::vector<const Service*> found;
-  for (const Service& service : docker.services) {
-    if (service.app == app) found.push_back(&service);
-  }
-  return found;
 }
 
 std::vector<const Service*> DataView::users_of(const std::string& app, const std::set<std::string>& volumes) const {
@@ -61,51 +17,95 @@ std::vector<const Service*> DataView::users_of(const std::string& app, const std
   return found;
 }
 
-NodeVolumes DataView::volumes_of(const std::string& app) const {
+VolumeUsers DataView::users_on(const std::string& app, const std::string& instance,
+                               const std::set<std::string>& volumes) const {
+  VolumeUsers found;
+  for (VolumeUser& user : users_in(docker.services, app)) {
+    const auto has_it = [&](const std::string& volume) {
+      const VolumeCopy* copy = own_copy(ledger, app, volume, instance);
+      return user.volumes.contains(volume) && copy != nullptr && copy->services.contains(user.name);
+    };
+    if (std::ranges::none_of(volumes, has_it)) continue;
+    user.replicas /= std::max<size_t>(places_of(user, ledger).size(), 1);
+    found.push_back(std::move(user));
+  }
+  return found;
+}
+
+bool DataView::has_running_job(const std::string& app) const {
+  std::set<std::string> jobs;
+  for (const Service* service : services_of(app)) {
+    if (service->is_job() && !service->task.volumes.empty()) jobs.insert(service->id);
+  }
+  const std::set<std::string> ready = ready_node_ids(docker.nodes);
+  return std::ranges::any_of(docker.tasks, [&](const SwarmTask& task) {
+    return jobs.contains(task.service_id) && task.may_still_run() && ready.contains(task.node_id);
+  });
+}
+
+NodeVolumes DataView::saved_volumes(const std::string& app) const {
   NodeVolumes found;
-  for (const VolumeHome& home : ledger) {
-    if (home.app != app) continue;
-    for (const std::string& volume : home.volumes) {
-      if (!is_named_volume(volume)) continue;
-      for (const std::string& instance : home.instances) found[instance].insert(volume);
-    }
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (copy.belongs_to(app) && copy.may_have_data() && is_named_volume(copy.name))
+      found[copy.instance].insert(copy.name);
   }
   return found;
 }
 
 std::set<std::string> DataView::lost_volumes(const std::string& app) const {
+  const std::set<std::string> mounted = volumes_of(users_in(docker.services, app));
   std::set<std::string> lost;
-  for (const VolumeHome& home : ledger) {
-    if (home.app == app && home.awaits_restore && !users_of(app, home.volumes).empty())
-      std::ranges::copy_if(home.volumes, std::inserter(lost, lost.end()), is_named_volume);
+  if (records.contains(app) && !is_deployed(app)) lost = records.at(app).missing_volumes;
+  for (const std::string& volume : mounted) {
+    if (copies_of(ledger, app, volume).empty()) lost.insert(volume);
   }
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (copy.app == app && copy.is_lost() && !copy.services.empty() && mounted.contains(copy.name))
+      lost.insert(copy.name);
+  }
+  std::erase_if(lost, [](const std::string& each) { return !is_named_volume(each); });
   return lost;
 }
 
-bool DataView::has_other_users(const std::string& app, const std::string& volume) const {
-  const auto is_other = [&](const Service& service) {
-    const bool can_stop = service.app == app && service.is_replicated();
-    return !can_stop && !service.labels.contains(kRunLabel) && service.task.volumes.contains(volume);
-  };
-  return std::ranges::any_of(docker.services, is_other) || std::ranges::any_of(ledger, [&](const VolumeHome& home) {
-           return home.app != app && home.volumes.contains(volume);
-         });
+bool DataView::is_tied(const VolumeCopy& copy) const {
+  return std::ranges::any_of(docker.services, [&](const Service& service) {
+    if (!service.task.volumes.contains(copy.name) || service.labels.contains(kRunLabel)) return false;
+    if (service.app == copy.app) return service.mode == ServiceMode::kGlobal;
+    const bool is_placed = !service.is_global() && service.labels.contains(kDeployLabel);
+    return !is_placed || own_copy(ledger, service.app, copy.name, copy.instance) != nullptr;
+  });
+}
+
+std::vector<std::set<std::string>> DataView::groups_on(const std::string& app, const std::string& instance) const {
+  // The last services of a volume count, too, so that a rollback finds its volumes together.
+  std::map<std::string, VolumeUser> by_service;
+  VolumeUsers users;
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (!copy.belongs_to(app) || copy.instance != instance || !is_named_volume(copy.name)) continue;
+    users.push_back({app, "", {copy.name}});
+    for (const auto& [service, nodes] : copy.services) by_service[service].volumes.insert(copy.name);
+  }
+  for (auto& [service, user] : by_service) users.push_back(std::move(user));
+  std::vector<std::set<std::string>> groups;
+  for (const VolumeUsers& group : groups_of(users)) groups.push_back(volumes_of(group));
+  return groups;
 }
 
 std::set<std::string> DataView::movable_volumes(const std::string& app, const std::string& instance) const {
-  const std::set<std::string> volumes = volumes_of(app)[instance];
-  const bool is_tied =
-      std::ranges::any_of(volumes, [&](const std::string& each) { return has_other_users(app, each); });
-  return is_tied ? std::set<std::string>() : volumes;
+  const auto stays = [&](const std::string& volume) {
+    const VolumeCopy& copy = *own_copy(ledger, app, volume, instance);
+    return copy.is_lost() || is_tied(copy);
+  };
+  std::set<std::string> movable;
+  for (std::set<std::string>& group : groups_on(app, instance)) {
+    if (std::ranges::none_of(group, stays)) movable.merge(group);
+  }
+  return movable;
 }
 
-int64_t DataView::backed_up(const std::string& app, const std::string& volume) const {
-  int64_t newest = 0;
-  if (backups == nullptr || !backups->contains(app)) return newest;
-  for (const AppBackup& backup : backups->at(app)) {
-    if (backup.volumes().contains(volume)) newest = backup.time;
-  }
-  return newest;
+int64_t DataView::backed_up(const VolumeCopy& copy) const {
+  const AppBackup* backup = copy.belongs_to(copy.app) ? backup_for(copy) : nullptr;
+  return backup != nullptr && (backup->time >= copy.born || copy.is_lost()) ? backup->time : 0;
 }
 
 }  // namespace terrace::node

@@ -51,6 +51,7 @@ void Deployer::note_missing_record(const std::string& app) {
 void Deployer::add_to(AppsReport& report) const {
   for (AppReport& app : report.applications) {
     if (!desired_.apps().contains(app.name)) continue;
+    if (!app.is_ended && errors_.contains(app.name)) app.waiting = errors_.at(app.name);
     app.has_lost_listing = has_lost_listing(app.name);
     if (app.has_lost_listing)
       report.problems.push_back(
@@ -159,7 +160,7 @@ Task<Status<>> Deployer::start(std::string app, AppStep step) {
   is_busy_ = true;
   last_app_ = app;
   Task<void> work;
-  if (step.move == AppMove::kDeploy) work = deploy(app, record);
+  if (step.move == AppMove::kDeploy) work = deploy(app, desired_.apps().at(app), record);
   if (step.move == AppMove::kLookUp) work = look_up(app, desired_.apps().at(app));
   if (step.move == AppMove::kPrune) work = prune(app, record);
   if (step.move == AppMove::kRemove) work = remove(app);
@@ -186,16 +187,17 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
   if (written.ok()) hurry_();
 }
 
-Task<void> Deployer::deploy(std::string app, AppRecord record) {
+Task<void> Deployer::deploy(std::string app, DesiredApp desired, AppRecord record) {
   record.listing = listing_of(app);  // also if the deploy fails, so that it is not repeated
-  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, record);
+  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, desired, record);
   errors_.erase(app);
   if (!deployed.ok() && deployed.error().is_retryable) {
     errors_[app] = deployed.error().why;
     warnings_.warn("deploying " + app, deployed.error().why + "; retrying");
     co_return;
   }
-  if (!deployed.ok()) record.excused.clear();  // Docker may have changed some services
+  if (!deployed.ok() && !deployed.error().is_unplaced) record.excused.clear();  // Docker may have changed some services
+  if (!deployed.ok() && record.phase == AppPhase::kDeploying) record.missing_volumes = deployed.error().missing_volumes;
   const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;
   if (deployed.ok()) desired_.set_secret_versions(app, next.secrets);
   const Status<> written = co_await observed_.write_record(app, next);

@@ -47,7 +47,7 @@ class Deployer {
   Task<void> keep_running_images(std::string app);
   Task<void> record_good_version(std::string app, std::string version);
   Task<void> look_up(std::string app, DesiredApp desired);
-  Task<void> deploy(std::string app, AppRecord record);
+  Task<void> deploy(std::string app, DesiredApp desired, AppRecord record);
   Task<void> prune(std::string app, AppRecord record);
   Task<void> remove(std::string app);
   Task<void> finish_removal(std::string app);

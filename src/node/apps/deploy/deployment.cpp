@@ -22,6 +22,8 @@
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/versions/changes.h"
 #include "node/apps/versions/migrations.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/holds.h"
 #include "node/docker/fields.h"
 #include "node/docker/labels.h"
 
@@ -253,7 +255,7 @@ Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Compo
   for (const std::string& name : starting) {
     const Json& service = next.document["services"][name];
     if (std::ranges::count(running, name, &ServiceView::name) == 0)
-      needed.merge(data_mounts_in(app, next.document, service));
+      needed.merge(mounts_in(app, next.document, service).volumes);
   }
   bool is_open = is_still_open(parts_.observed.docker(), needed);
   const std::vector<Service> retiring = retiring_services(app, service_names(next));
@@ -375,6 +377,7 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
   const Json& document = loaded.composition.document;
   const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
   const DockerView& docker = parts_.observed.docker();
+  const VolumeUsers users = users_in(document, app, scales);
   ServiceAdditions all;
   std::map<std::string, std::set<std::string>> locked;
   for (const auto& [name, service] : object_at(document, "services").items()) {
@@ -386,17 +389,16 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
     if (!login.empty()) addition.labels[kLoginLabel] = login;
     const Json& deploy = object_at(service, "deploy");
     const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
-    const DataService data{app, name, data_mounts_in(app, document, service),
-                           scales.contains(name) ? scales.at(name) : replicas,
-                           strings_at(object_at(deploy, "placement"), "constraints")};
-    if (data.volumes.empty()) continue;
-    if (!text_at(deploy, "mode").starts_with("global"))
-      addition.constraints = holds_for(data, parts_.volumes, docker.nodes);
-    if (!addition.constraints.empty()) addition.labels[kHeldLabel] = std::to_string(addition.constraints.size());
-    if (is_idle(service)) continue;
+    const VolumeUser* user = find_user(users, name);
+    if (user != nullptr) {
+      addition.constraints = {hold_for(*user, parts_.volumes)};
+      addition.labels[kHeldLabel] = "1";
+    }
+    std::set<std::string> volumes = mounts_in(app, document, service).volumes;
+    if (volumes.empty() || is_idle(service)) continue;
     addition.labels[kLockLabel] = "0";
-    if (can_lock(service, data.replicas, count_nodes_for(data, parts_.volumes, docker.nodes)))
-      locked[name] = data.volumes;
+    const size_t nodes = user == nullptr ? 1 : places_of(*user, parts_.volumes).size();
+    if (can_lock(service, scales.contains(name) ? scales.at(name) : replicas, nodes)) locked[name] = std::move(volumes);
   }
   for (const auto& [name, port] : lock_ports(app, document, locked, docker.services)) {
     all[name].lock = port;
@@ -406,14 +408,14 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
     const auto addition = all.find(service.name);
     if (addition == all.end() || service.app != app) continue;
     if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
-    const bool gets_hold = !addition->second.constraints.empty() && label_number(service.labels, kHeldLabel) == 0;
-    if ((gets_hold || restarts_for_login(service, docker.tasks)) && lock_of(service) == addition->second.lock)
+    if (restarts_for_login(service, docker.tasks) && !held_spec(docker, parts_.volumes, service) &&
+        lock_of(service) == addition->second.lock)
       addition->second.spared = label_text(service.labels, kFingerprintLabel);
   }
   return all;
 }
 
-Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, AppRecord record) {
+Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record) {
   const std::string name = record.target.version;
   Result<Loaded, DeploymentError> loaded = co_await load(app, name);
   if (!loaded.ok()) co_return Failure{loaded.error()};
@@ -447,6 +449,11 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
   SecretVersions secrets = version.secrets;
   secrets.merge(record.secrets_in_use());
+  const Status<RolloutRefusal> placed =
+      co_await parts_.place(placement_request(app, composition.document, desired, record));
+  if (!placed.ok())
+    co_return Failure{
+        DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
   const Scales& scales = record.target.scales;
   record.migrations = migrations_of(composition);
   if (record.migrations.empty()) record.stage = AppStage::kWhole;

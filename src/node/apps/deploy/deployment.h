@@ -2,6 +2,7 @@
 // `docker stack deploy`.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/versions/stack_settings.h"
 #include "node/apps/versions/versions.h"
+#include "node/apps/volumes/rollout.h"
 #include "node/runtime/settings.h"
 #include "records/bucket_store.h"
 
@@ -32,6 +34,7 @@ class AppDeployment {
     const Settings& settings;
     const ObservedState& observed;
     const VolumeLedger& volumes;
+    std::function<Task<Status<RolloutRefusal>>(PlacementRequest)> place;  // changes `volumes`
     const StackSettings& stacks;
     Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
@@ -45,7 +48,7 @@ class AppDeployment {
   Task<Status<>> keep_running_images(std::string app, std::string version);
   // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
   // with the rendering. The services of other versions stay, unless a new service needs their port or volume.
-  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, AppRecord record);
+  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, DesiredApp desired, AppRecord record);
 
  private:
   struct Loaded {

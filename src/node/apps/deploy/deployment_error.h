@@ -1,13 +1,16 @@
 // Why a version was not deployed.
 #pragma once
 
+#include <set>
 #include <string>
 
 namespace terrace::node {
 
 struct DeploymentError {
   std::string why;
-  bool is_retryable = false;  // an AWS service or the swarm leader did not respond
+  bool is_retryable = false;  // an AWS service or the swarm leader did not respond, or a node is missing
+  std::set<std::string> missing_volumes = {};  // as in AppRecord
+  bool is_unplaced = false;                    // so Docker has seen nothing of it
 };
 
 }  // namespace terrace::node

@@ -26,6 +26,7 @@ AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) 
 }
 
 AppStep set_record_phase(AppRecord record, AppPhase phase, int64_t now) {
+  record.is_requested = false;
   record.phase = phase;
   record.since = now;
   return {AppMove::kWriteRecord, std::move(record)};
@@ -289,6 +290,8 @@ AppStep next_step(const AppView& view) {
     record.failed.clear();
     record.why.clear();
     record.failed_task.clear();
+    record.missing_volumes.clear();
+    record.is_requested = true;
     record.retries = 0;
     record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
     return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
@@ -300,7 +303,7 @@ AppStep next_step(const AppView& view) {
     if (record.deploy.empty()) {
       if (view.now - record.since >= kRolloutTimeoutSeconds)
         return step_after_failure(
-            record, "Docker did not accept it within 10 minutes" + (view.error.empty() ? "" : ": " + view.error),
+            record, "it could not be given to Docker within 10 minutes" + (view.error.empty() ? "" : ": " + view.error),
             view.now);
       return {AppMove::kDeploy, record};
     }

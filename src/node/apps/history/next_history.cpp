@@ -115,7 +115,7 @@ std::optional<Change> change_of(const DataJob& job) {
   } else if (request.kind == DataJobKind::kMove) {
     change.action = "move";
     change.detail = "its volumes, from " + request.instance;
-  } else if (request.kind == DataJobKind::kDelete) {
+  } else if (request.kind == DataJobKind::kDelete || (request.kind == DataJobKind::kErase && !job.is_automatic)) {
     change.action = "delete";
     change.detail = "the volume " + request.volume;
   }

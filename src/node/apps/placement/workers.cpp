@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kGroupPollInterval = std::chrono::seconds(30);
 constexpr Duration kCooldown = std::chrono::minutes(5);
+constexpr Duration kUnplacedGracePeriod = std::chrono::minutes(1);
 constexpr Duration kSpareFor = std::chrono::minutes(10);
 constexpr Duration kChangeShownFor = std::chrono::hours(1);
 
@@ -66,11 +67,14 @@ Task<Status<>> WorkerGroup::shrink(Group group, std::string instance) {
   co_return Status<>();
 }
 
-Task<Status<>> WorkerGroup::reconcile(const DockerView& docker, const VolumeLedger& ledger) {
+Task<Status<>> WorkerGroup::reconcile(const DockerView& docker, const VolumeLedger& ledger, WorkerShortage unplaced) {
   const Duration now = clock_.monotonic();
   if (polled_ && now - *polled_ < kGroupPollInterval) co_return Status<>();
   polled_ = now;
   WorkerShortage shortage = missing_workers(docker, clock_.wall());
+  // A terminated worker's replacement may be on its way.
+  if (unplaced.workers == 0) unplaced_since_ = now;
+  if (shortage.workers == 0 && now - unplaced_since_ >= kUnplacedGracePeriod) shortage = std::move(unplaced);
   NodeVolumes volumes = volumes_by_instance(ledger, docker);
   volumes.insert(read_.begin(), read_.end());
   std::string spare = shortage.workers > 0 ? "" : spare_worker(docker, volumes).value_or("");

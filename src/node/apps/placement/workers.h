@@ -29,7 +29,9 @@ class WorkerGroup {
         log_(log) {}
 
   // Runs one reconcile pass. Changes the group at most once in five minutes. Never terminates a worker with volumes.
-  Task<Status<>> reconcile(const DockerView& docker, const VolumeLedger& ledger);
+  // `unplaced` is what the groups of volumes lack, which have no task yet.
+  Task<Status<>> reconcile(const DockerView& docker, const VolumeLedger& ledger,
+                           WorkerShortage unplaced = WorkerShortage());
   // Returns a sentence about the last change and its reason, or an empty string after an hour.
   std::string last_change() const;
 
@@ -56,6 +58,7 @@ class WorkerGroup {
   std::optional<Duration> changed_;
   std::string spare_;  // the worker whose tasks fit on the others
   Duration spare_since_{0};
+  Duration unplaced_since_{0};
   std::string last_change_;
 };
 

@@ -7,7 +7,9 @@
 
 #include "base/age.h"
 #include "node/apps/confinement/confinement.h"
+#include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/volumes/holds.h"
 
 namespace terrace::node {
 
@@ -102,7 +104,11 @@ Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
   const Service* service = service_named(run.app + "_" + run.service);
   if (service == nullptr) co_return Failure{run.service + " no longer exists"};
   if (!parts_.stacks.was_read()) co_return Failure{std::string("it is not known whether the application is confined")};
+  const Result<std::vector<std::string>> constraints =
+      run_constraints(parts_.observed.docker(), parts_.volumes, *service);
+  if (!constraints.ok()) co_return Failure{constraints.error()};
   nlohmann::json spec = run_spec(run, *service);
+  if (*constraints != service->task.constraints) spec["TaskTemplate"]["Placement"]["Constraints"] = *constraints;
   const ListedApp* listed = parts_.stacks.settings().find(run.app);
   if (!is_confined(listed)) co_return spec;
   const AppRecord* record = parts_.observed.record(run.app);
@@ -170,7 +176,8 @@ Task<Status<>> RunKeeper::reconcile(DataRuns& data) {
   if (lists_requests_) done = co_await read_requests();
   warnings_.check("reading the requests for runs", done);
   const Duration decided = parts_.clock.monotonic();
-  RunStep step = next_run_step(RunPolicy{}, view(data), book());
+  RunStep step = next_run_step(RunPolicy{}, view(data),
+                               without_outdated_migrations(book(), parts_.volumes, parts_.observed.records()));
   const std::map<std::string, nlohmann::json> specs = co_await admit(step, data);
   if (step.book != book()) {
     done = co_await write(step.book);

@@ -33,6 +33,7 @@ class RunKeeper {
     BucketStore& store;
     DockerEngine& docker;
     const ObservedState& observed;
+    const VolumeLedger& volumes;
     LoginUpdater& logins;
     Log& log;
     std::function<std::string()> swarm;  // returns RunView::swarm

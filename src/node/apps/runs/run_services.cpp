@@ -42,7 +42,6 @@ Json run_spec(const Run& run, const Service& service) {
   container["Labels"][kRunLabel] = run.id;
   if (!run.command.empty()) container["Args"] = run.command;
   Json labels{{kRunLabel, run.id}};
-  // Such a service has no tasks of its own, so the ledger of volumes follows its runs.
   if (service.labels.contains(kIdleLabel)) labels[kRunOfLabel] = service.id;
   if (service.labels.contains(kRegistryErrorLabel))
     labels[kRegistryErrorLabel] = label_text(service.labels, kRegistryErrorLabel);

@@ -47,6 +47,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.failed = record.failed;
   report.why = record.why;
   report.failed_task = record.failed_task;
+  report.missing_volumes = record.missing_volumes;
   report.scales = record.target.scales;
   report.restarts = record.target.restarts;
   if (desired.maintenance) report.maintenance_id = desired.maintenance->change.id;

@@ -20,19 +20,6 @@ bool is_worker(const SwarmNode& node) {
   return node.role == "worker";
 }
 
-// Returns nodes like the next one that the group would launch: without a worker to go by, one of each architecture.
-std::vector<SwarmNode> possible_workers(const DockerView& docker) {
-  std::vector<SwarmNode> nodes;
-  if (const auto found = std::ranges::find_if(docker.nodes, is_worker); found != docker.nodes.end()) {
-    nodes.push_back(*found);
-  } else {
-    for (const char* architecture : {"x86_64", "aarch64"})
-      nodes.push_back({.role = "worker", .labels = {{"role", "worker"}}, .os = "linux", .architecture = architecture});
-  }
-  for (SwarmNode& node : nodes) node.id = node.hostname = node.instance = node.labels["instance"] = "";
-  return nodes;
-}
-
 // Finds the service of a task.
 class ServicesById {
  public:
@@ -107,6 +94,18 @@ bool has_copies(const std::map<std::string, Worker>& workers) {
 }
 
 }  // namespace
+
+std::vector<SwarmNode> possible_workers(const DockerView& docker) {
+  std::vector<SwarmNode> nodes;
+  if (const auto found = std::ranges::find_if(docker.nodes, is_worker); found != docker.nodes.end()) {
+    nodes.push_back(*found);
+  } else {
+    for (const char* architecture : {"x86_64", "aarch64"})
+      nodes.push_back({.role = "worker", .labels = {{"role", "worker"}}, .os = "linux", .architecture = architecture});
+  }
+  for (SwarmNode& node : nodes) node.id = node.hostname = node.instance = node.labels["instance"] = "";
+  return nodes;
+}
 
 WorkerShortage missing_workers(const DockerView& docker, Duration now) {
   const std::vector<SwarmNode> workers = possible_workers(docker);

@@ -9,6 +9,9 @@
 
 namespace terrace::node {
 
+// Returns nodes like the next one that the group would launch: without a worker to go by, one of each architecture.
+std::vector<SwarmNode> possible_workers(const DockerView& docker);
+
 // The number of additional workers needed by tasks that have been pending for a minute; 0 if none would help. `why`
 // names one of their services and Docker's reason.
 struct WorkerShortage {

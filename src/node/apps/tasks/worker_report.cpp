@@ -6,6 +6,9 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "node/apps/compat/compose.h"
+#include "node/docker/fields.h"
+#include "node/docker/task_spec.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -16,6 +19,7 @@ using Json = nlohmann::json;
 
 constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
 constexpr size_t kMaxReportedDisks = 8;
+constexpr size_t kMaxReportedPaths = 8;  // of one service
 
 // Returns the last output of the checks that made a container unhealthy. Docker goes on checking while it stops the
 // container, and such a check may be killed or fail to start. Its log has only the last five checks.
@@ -30,6 +34,17 @@ std::string failed_checks_output(const Json& checks, uint64_t streak, uint64_t r
   return last;
 }
 
+VolumeInventory parse_inventory(const Json& volumes) {
+  const auto cut = [](const std::string& text) { return one_line(text.substr(0, kMaxVolumeNameBytes)); };
+  VolumeInventory inventory;
+  for (const auto& [name, volume] : volumes.items()) {
+    const std::string app = text_at(volume, "app");
+    inventory[cut(name)] = {cut(text_at(volume, "identity")), check_app_name(app).ok() ? app : "",
+                            flag_at(volume, "empty")};
+  }
+  return inventory;
+}
+
 }  // namespace
 
 std::string to_text(const WorkerReport& report) {
@@ -37,6 +52,10 @@ std::string to_text(const WorkerReport& report) {
   if (report.routes) document["routes"] = *report.routes;
   for (const auto& [task, load] : report.tasks) document["tasks"][task] = json_of(load);
   if (report.node) document["node"] = json_of(*report.node);
+  if (!report.image_volumes.empty()) document["image_volumes"] = report.image_volumes;
+  if (report.inventory) document["inventory"] = Json::object();
+  for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
+    document["inventory"][name] = {{"identity", volume.identity}, {"app", volume.app}, {"empty", volume.is_empty}};
   return json_text(document);
 }
 
@@ -52,6 +71,15 @@ WorkerReport parse_worker_report(const std::string& text) {
   }
   for (const auto& [name, bytes] : object_at(document, "volumes").items()) {
     if (bytes.is_number_unsigned() && report.volumes.size() < kMaxReportedVolumes) report.volumes[name] = bytes;
+  }
+  if (document.contains("inventory") && object_at(document, "inventory").size() <= kMaxReportedVolumes)
+    report.inventory = parse_inventory(object_at(document, "inventory"));
+  const Json& filled = object_at(document, "image_volumes");
+  for (const auto& [service, paths] : filled.items()) {
+    for (const std::string& path : strings_at(filled, service.c_str())) {
+      if (report.image_volumes[service].size() < kMaxReportedPaths)
+        report.image_volumes[service].insert(one_line(path));
+    }
   }
   if (document.contains("routes")) report.routes = text_at(document, "routes");
   for (const auto& [task, load] : object_at(document, "tasks").items()) {
@@ -77,6 +105,15 @@ std::map<std::string, uint64_t> volume_sizes(const std::vector<Volume>& volumes)
     sizes[volume.name] = (*volume.bytes + unit / 2) / unit * unit;
   }
   return sizes;
+}
+
+std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::string& service) {
+  std::set<std::string> paths;
+  for (const auto& [instance, report] : reports) {
+    if (const auto own = report.image_volumes.find(service); own != report.image_volumes.end())
+      paths.insert(own->second.begin(), own->second.end());
+  }
+  return paths;
 }
 
 std::string exit_cause(const Json& container) {

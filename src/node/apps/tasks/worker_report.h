@@ -14,9 +14,17 @@
 namespace terrace::node {
 
 inline constexpr const char* kWorkerReports = "terrace/workers/";  // followed by the instance
-inline constexpr size_t kMaxReportedVolumes = 100;
+inline constexpr size_t kMaxReportedVolumes = 1000;
 inline constexpr size_t kMaxReportedExits = 50;
 inline constexpr size_t kMaxReportedTasks = 200;
+
+struct NodeVolume {
+  std::string identity;  // empty if it can't be read or written
+  std::string app = {};  // by its label
+  bool is_empty = false;
+  bool operator==(const NodeVolume&) const = default;
+};
+using VolumeInventory = std::map<std::string, NodeVolume>;  // by name
 
 struct WorkerReport {
   std::map<std::string, std::string> exits;      // exit_cause() of its last exited tasks, by their ids
@@ -25,6 +33,8 @@ struct WorkerReport {
   std::optional<std::string> routes = {};        // Proxy::loaded_routes(); nullopt with older agents
   std::map<std::string, TaskLoad> tasks = {};    // of the running ones, by their ids
   std::optional<NodeLoad> node = {};
+  std::optional<VolumeInventory> inventory = {};                    // nullopt unless it is complete
+  std::map<std::string, std::set<std::string>> image_volumes = {};  // filled_image_volumes()
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance
@@ -35,6 +45,9 @@ WorkerReport parse_worker_report(const std::string& text);
 
 // Returns the sizes of named volumes. They keep two digits, so that a growing volume rarely changes a report.
 std::map<std::string, uint64_t> volume_sizes(const std::vector<Volume>& volumes);
+
+// Returns the paths at which a service's tasks have files in anonymous volumes. `service` is its full name.
+std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::string& service);
 
 // Returns why an inspected container has exited, or an empty string if Docker knows only its exit code.
 std::string exit_cause(const nlohmann::json& container);

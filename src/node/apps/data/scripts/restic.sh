@@ -102,7 +102,7 @@ case $1 in
   claim)
     for volume in $UNKNOWN; do
       [ -z "$(find "/volumes/$volume" -mindepth 1 -maxdepth 1 ! -name $stage)" ] ||
-        fail "the node has another volume $volume, which is not empty. Move its files away"
+        fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
     done
     ;;
   save)

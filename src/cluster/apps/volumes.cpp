@@ -1,0 +1,160 @@
+#include "cluster/apps/volumes.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "cluster/apps/backups.h"
+#include "cluster/data_requests.h"
+#include "node/apps/volumes/users.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+using CopyReports = std::vector<VolumeReport>;
+
+Result<CopyReports> selected_copies(CopyReports copies, const std::string& volume, const std::string& node) {
+  std::erase_if(copies, [&](const VolumeReport& each) {
+    return each.name != volume || (!node.empty() && each.instance != node);
+  });
+  if (!copies.empty()) return copies;
+  return refuse("There is no volume " + volume + (node.empty() ? "" : " on " + node),
+                "To list them, run \"terrace apps volumes\".");
+}
+
+std::string copy_lines(const CopyReports& copies) {
+  std::string text;
+  for (const VolumeReport& each : copies) {
+    text += fmt::format("  {} has {}{}{}{}, {}\n", each.instance, each.name, each.app.empty() ? "" : " of " + each.app,
+                        each.bytes ? " (" + size_text(*each.bytes) + ")" : "",
+                        each.services.empty() ? "" : fmt::format(" for {}", fmt::join(each.services, " and ")),
+                        each.backed_up == 0 ? "without a backup" : "with a backup");
+  }
+  return text;
+}
+
+Failure<Error> needs_node(const CopyReports& copies) {
+  return refuse(copies.front().name + " has several copies", copy_lines(copies) + "\nName one with -node=INSTANCE.");
+}
+
+Status<> check_deletable(const VolumeReport& copy, const std::string& app, bool is_selected) {
+  if (copy.is_lost) return {};
+  const bool is_listed = copy.is_supported || copy.is_found || copy.state == CopyState::kObsolete;
+  if (!is_listed || app.empty() || !node::is_named_volume(copy.name))
+    return refuse(
+        copy.name + " can't be deleted by this command",
+        fmt::format("It is a bind mount, or belongs to no application. Delete it on its node: \"terrace ssh {}\".",
+                    copy.instance));
+  if (copy.is_tied)
+    return refuse(fmt::format("Another application or a global service uses {} on {}", copy.name, copy.instance),
+                  "Remove that one first.");
+  if (!copy.is_used || (copy.is_split && is_selected)) return {};
+  return refuse(fmt::format("{} uses {}", copy.app, copy.name),
+                fmt::format("Scale its services to 0, or run \"terrace apps remove {}\".", copy.app));
+}
+
+}  // namespace
+
+std::vector<VolumeReport> all_volumes(const AppsReport& report) {
+  const DataReport data = report.data.value_or(DataReport());
+  std::vector<VolumeReport> volumes = data.volumes;
+  NodeVolumes known = data.obsolete;
+  for (const VolumeReport& each : volumes) known[each.instance].insert(each.name);
+  for (const auto& [instance, names] : report.volumes.value_or(NodeVolumes())) {
+    for (const std::string& name : names) {
+      if (!known[instance].contains(name)) volumes.push_back({name, "", instance});
+    }
+  }
+  return volumes;
+}
+
+Result<std::string> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent) {
+  const AppsReport report = TRY(data_report(apps, false));
+  if (!node.empty() && !report.features.contains(feature::kVolumeCopies)) return agent_too_old("-node");
+  CopyReports all = all_volumes(report);
+  std::ranges::copy_if(report.data.value().leftovers, std::back_inserter(all),
+                       [&](const VolumeReport& each) { return each.state == CopyState::kObsolete && !node.empty(); });
+  CopyReports copies = TRY(selected_copies(all, volume, node));
+  const bool is_lost = std::ranges::any_of(copies, &VolumeReport::is_lost);
+  // Docker remembers tasks on nodes whose volumes are empty or gone.
+  const auto is_known = [](const VolumeReport& each) { return each.is_found || !each.app.empty(); };
+  const bool has_known = std::ranges::any_of(copies, is_known);
+  std::erase_if(copies,
+                [&](const VolumeReport& each) { return each.is_lost != is_lost || is_known(each) != has_known; });
+  DataRequest request{.kind = node.empty() ? DataJobKind::kDelete : DataJobKind::kErase,
+                      .app = std::ranges::max(copies, {}, &VolumeReport::app).app,
+                      .volume = volume};
+  for (const VolumeReport& each : all) {
+    if (request.app.empty() && each.name == volume) request.app = each.app;
+  }
+  for (const VolumeReport& each : copies) request.instances.insert(each.instance);
+  for (const VolumeReport& each : copies) {
+    const bool is_foreign = !each.is_found && each.app != request.app;
+    if (request.instances.size() > 1 && !is_lost && (each.is_used || is_foreign)) return needs_node(copies);
+    TRY(check_deletable(each, request.app, !node.empty()));
+  }
+  const std::string what = is_lost ? "It is lost. The tasks that wait for a restore then start without its data."
+                                   : "This deletes its files:\n" + copy_lines(copies) +
+                                         "Its backups stay, but no later deploy waits for them." +
+                                         (copies.front().is_used ? " Its services restart with the other copy." : "");
+  if (consent.auto_approve && !consent.allow_data_loss)
+    return refuse(fmt::format("Deleting {} needs -allow-data-loss", volume), what + " Nothing was changed.");
+  if (!consent.auto_approve)
+    TRY(apps.reporter.confirm({"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app),
+                               what, apps.cluster.values.name}));
+  return request_data_job(apps.cluster, std::move(request));
+}
+
+Result<std::string> request_move(Apps& apps, const std::string& volume, const std::string& node,
+                                 const std::string& target) {
+  const AppsReport report = TRY(data_report(apps, true));
+  if (!report.features.contains(feature::kVolumeCopies)) return agent_too_old("moving a single volume");
+  const CopyReports copies = TRY(selected_copies(report.data.value().volumes, volume, node));
+  if (copies.size() > 1 && node.empty()) return needs_node(copies);
+  const VolumeReport& copy = copies.front();
+  if (copy.instance == target)
+    return refuse(fmt::format("{} is on {} already", volume, target), "Nothing was changed.");
+  if (!copy.is_movable)
+    return refuse(fmt::format("{} can't move from {}", volume, copy.instance),
+                  copy.is_lost         ? fmt::format("It is lost. Run \"terrace apps restore {}\".", copy.app)
+                  : !copy.is_supported ? "Only the named volumes that terrace has placed can move."
+                                       : "Its node is not ready, or another application or a global service uses a "
+                                         "volume of its services. Run \"terrace apps volumes\".");
+  return request_data_job(
+      apps.cluster,
+      {.kind = DataJobKind::kMove, .app = copy.app, .instance = copy.instance, .volume = volume, .target = target});
+}
+
+Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& volumes) {
+  const AppsReport all = TRY(data_report(apps, false));
+  const AppReport report = TRY(apps.report_of(all, app));
+  if (!all.features.contains(feature::kVolumeCopies)) return agent_too_old("creating a volume");
+  const bool was_refused = std::ranges::includes(report.missing_volumes, volumes);
+  for (const std::string& volume : volumes) {
+    if (was_refused || report.awaited_volumes.contains(volume) || report.missing_volumes.contains(volume)) continue;
+    return refuse(fmt::format("{} does not wait for a volume {}", app, volume),
+                  fmt::format("A deploy creates new volumes by itself. Run \"terrace apps status {}\".", app));
+  }
+  std::string how = fmt::format("with an empty {}", fmt::join(volumes, ", "));
+  for (const VolumeReport& each : all.data.value().volumes) {
+    if (each.is_lost || !volumes.contains(each.name) || !node::is_named_volume(each.name)) continue;
+    how = fmt::format("without the lost data of {}", fmt::join(volumes, ", "));
+    apps.reporter.caution(
+        fmt::format("{} has another copy of {}, which can take the place of the lost one.", each.instance, each.name));
+  }
+  const Change change = apps.new_change("deploy", how);
+  const DesiredApp refused = TRY(apps.read_desired(app));
+  const std::string id = TRY(apps.update_desired(app, change, [&](DesiredApp& desired) -> Status<> {
+    if (desired.request != report.request || refused.request != report.request)
+      return refuse(app + " has got another request meanwhile", fmt::format("Run \"terrace apps status {}\".", app));
+    if (was_refused) desired = refused;
+    desired.empty_volumes = EmptyVolumes{change.id, volumes};
+    desired.migrates = true;
+    return {};
+  }));
+  return AppRequest{app, id, fmt::format("Deploying {} {}. Other volumes and backups stay", app, how)};
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,104 @@
+#include "node/apps/data/ledger_changes.h"
+
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/ledger.h"
+
+namespace terrace::node {
+
+namespace {
+
+// The old copy becomes obsolete.
+VolumeCopy& relocate(VolumeLedger& ledger, VolumeCopy& old, const std::string& instance, int64_t now) {
+  VolumeCopy moved = old;
+  // Nothing erases what is left of a lost copy. If there are files, its node reports them.
+  old.is_empty = old.is_empty || old.is_lost();
+  make_obsolete(old, now);
+  moved.instance = instance;
+  moved.state = CopyState::kUnused;
+  moved.identity.clear();
+  moved.is_missing = false;
+  moved.since = now;
+  return put_copy(ledger, std::move(moved));
+}
+
+void switch_moved(VolumeLedger& ledger, const DataJob& job, int64_t now) {
+  for (const std::string& volume : job.step().volumes) {
+    if (VolumeCopy* old = own_copy(ledger, job.request.app, volume, job.from)) {
+      relocate(ledger, *old, job.step().instance, now);
+      // Another application that had it earlier finds it on its new node.
+      std::erase_if(ledger.copies, [&](const VolumeCopy& copy) {
+        return copy.name == volume && copy.instance == job.from && copy.app != job.request.app;
+      });
+    }
+  }
+}
+
+// The first step switches all copies, so that no group is placed by a part of them.
+void switch_restored(VolumeLedger& ledger, const DataJob& job, int64_t now) {
+  const std::string& app = job.request.app;
+  for (DataStep step : job.steps) {
+    if (step.kind != DataStep::kSwitch) continue;
+    // The steps of an older agent name no copies.
+    for (const std::string& volume : step.copies.empty() ? step.volumes : std::set<std::string>()) {
+      RestoredCopy& copy = step.copies.emplace_back(RestoredCopy{volume, "", volume, copy_id(volume, step.instance)});
+      for (const VolumeCopy* each : copies_of(ledger, app, volume)) copy.id = each->is_lost() ? each->id : copy.id;
+    }
+    for (const RestoredCopy& copy : step.copies)
+      note_restored(ledger, app, copy, step.instance, job.request.source.value().time, now);
+  }
+}
+
+void release(VolumeLedger& ledger, const DataJob& job, int64_t now) {
+  const DataStep& step = job.step();
+  const DataRequest& request = job.request;
+  for (VolumeCopy& copy : ledger.copies) {
+    bool is_meant = copy.instance == step.instance && step.volumes.contains(copy.name);
+    // The step of an older agent stands for all copies, or without volumes for the lost ones.
+    if (step.instance.empty())
+      is_meant =
+          copy.belongs_to(request.app) && copy.name == request.volume && (!step.volumes.empty() || copy.is_lost());
+    if (!is_meant || (job.is_automatic && !copy.is_leftover())) continue;
+    if (!is_split(ledger, copy.app, copy.name)) unplace(ledger, copy);
+    copy.is_empty = true;
+    make_obsolete(copy, now);
+  }
+  if (!job.is_automatic && copies_of(ledger, request.app, request.volume).empty()) ledger.deleted[request.volume] = now;
+}
+
+}  // namespace
+
+void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredCopy& restored,
+                   const std::string& instance, int64_t saved, int64_t now) {
+  VolumeCopy* copy = own_copy(ledger, app, restored.name, instance);
+  for (VolumeCopy& each : ledger.copies) {
+    if (copy == nullptr && each.belongs_to(app) && each.name == restored.name && each.id == restored.id) copy = &each;
+  }
+  if (copy == nullptr) {
+    copy = &put_copy(ledger, {app, restored.name, instance, CopyState::kUnused, restored.id, restored.number});
+  } else if (copy->instance != instance || copy->is_missing) {
+    copy = &relocate(ledger, *copy, instance, now);
+  }
+  if (restored.is_new) copy->id = restored.id;
+  if (saved < copy->born) copy->born = 0;
+  copy->is_empty = false;
+  copy->since = now;
+  copy->loss = copy->loss_request = "";
+  ledger.deleted.erase(restored.name);
+}
+
+VolumeLedger ledger_after_step(const DataView& view, const DataJob& job) {
+  VolumeLedger ledger = view.ledger;
+  if (job.step().kind == DataStep::kRelease) {
+    release(ledger, job, view.now);
+  } else if (job.request.kind == DataJobKind::kMove) {
+    switch_moved(ledger, job, view.now);
+  } else {
+    switch_restored(ledger, job, view.now);
+  }
+  // The services start again before the next pass.
+  const bool is_last = job.step().kind == DataStep::kSwitch || job.next + 1 == job.steps.size();
+  if (job.holds && is_last && view.is_settled(job.request.app)) settle_app(view, job.request.app, ledger);
+  return ledger;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,230 @@
+// The steps of a restore: finds a node for each copy of its request.
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/try.h"
+#include "node/apps/data/data_plans.h"
+#include "node/apps/data/data_report.h"
+#include "node/apps/data/ledger_changes.h"
+#include "node/apps/data/restored_copies.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/ledger.h"
+#include "node/apps/volumes/rollout.h"
+
+namespace terrace::node {
+
+namespace {
+
+using RestoredCopies = std::vector<RestoredCopy>;
+
+Result<RestoredCopies> requested_copies(const DataView& view, const DataRequest& request, const AppBackup& source) {
+  if (request.copies) return *request.copies;
+  RestoreTarget target{request.app, users_in(view.docker.services, request.app), volume_reports(view)};
+  for (const std::string& volume : source.volumes())
+    target.names[volume] = renamed_volume(volume, source.app, request.app);
+  // An application that the restore has deployed does not have its replicas yet.
+  for (VolumeUser& user : target.users) {
+    if (!request.first.version.empty() && target.users.size() == 1) user.replicas = source.parts.size();
+  }
+  Result<RestoredCopies> copies = match_copies(source, target);
+  if (!copies.ok()) return Failure{sentences_of(copies.error()) + " This may need the present version of terrace"};
+  if (copies->empty() && !source.parts.empty() && !source.database)
+    return Failure{"the backup has no data that " + request.app + " uses"};
+  return copies;
+}
+
+// Plays the restore on a ledger of its own.
+class RestorePlacement {
+ public:
+  RestorePlacement(const DataView& view, std::string app, const AppBackup& source, RestoredCopies copies)
+      : app_(std::move(app)),
+        source_(source),
+        open_(std::move(copies)),
+        ledger_(view.ledger),
+        view_{view, ledger_, view.stacks} {}
+
+  // Returns the steps of the kind kFetch.
+  Result<DataSteps> run() {
+    TRY(replace_present_copies());
+    TRY(replace_lost_replicas());
+    TRY(add_first_copies());
+    TRY(add_further_copies());
+    for (const Obstacle& obstacle : settle_app(view_, app_, ledger_)) TRY(failure_of(obstacle));
+    return steps_;
+  }
+
+ private:
+  Status<> failure_of(const Obstacle& obstacle) const {
+    if (obstacle.kind == Obstacle::kNoNode || obstacle.may_pass) return fail_with(kLacksNode, obstacle.why);
+    if (obstacle.kind == Obstacle::kConflict)
+      return Failure{obstacle.why + (obstacle.command.empty() ? "" : fmt::format(". Run \"{}\"", obstacle.command))};
+    return Failure{fmt::format("this backup does not have {}: {}. Restore that one, or first run \"{}\"",
+                               fmt::join(obstacle.volumes, ", "), obstacle.why,
+                               create_command(app_, obstacle.volumes))};
+  }
+
+  const VolumeCopy* replaced_by(const RestoredCopy& copy) const {
+    for (const VolumeCopy* each : copies_of(ledger_, app_, copy.name)) {
+      if (copy.is_new ? each->number == copy.number : each->id == copy.id) return each;
+    }
+    return nullptr;
+  }
+
+  // A part has only the sum of its volumes.
+  uint64_t bytes_of(const RestoredCopy& copy) const {
+    const auto part = std::ranges::find(source_.parts, copy.snapshot, &BackupPart::snapshot);
+    return part == source_.parts.end() ? 0 : part->bytes / std::max<size_t>(part->volumes.size(), 1);
+  }
+
+  void put(const RestoredCopy& copy, const std::string& instance) {
+    const auto is_same = [&](const DataStep& step) {
+      return step.instance == instance && step.snapshot == copy.snapshot;
+    };
+    if (std::ranges::none_of(steps_, is_same)) steps_.push_back({DataStep::kFetch, instance, {}, copy.snapshot});
+    DataStep& step = *std::ranges::find_if(steps_, is_same);
+    step.volumes.insert(copy.name);
+    step.copies.push_back(copy);
+    note_restored(ledger_, app_, copy, instance, source_.time, view_.now);
+    std::erase(open_, copy);
+  }
+
+  Status<> put_on_new_node(const RestoredCopies& copies, VolumeUsers users) {
+    NodeNeed need{std::move(users)};
+    std::set<std::string> volumes;
+    for (const RestoredCopy& copy : copies) {
+      volumes.insert(copy.name);
+      need.bytes += bytes_of(copy);
+    }
+    const std::string instance = TRY(node_for_copies(view_, app_, volumes, std::move(need)));
+    for (const RestoredCopy& copy : copies) put(copy, instance);
+    return {};
+  }
+
+  RestoredCopies open_copies(const auto& is_wanted) const {
+    RestoredCopies found;
+    std::ranges::copy_if(open_, std::back_inserter(found), is_wanted);
+    return found;
+  }
+
+  Status<> replace_present_copies() {
+    for (const RestoredCopy& copy : RestoredCopies(open_)) {
+      const VolumeCopy* present = replaced_by(copy);
+      const bool is_as_asked = copy.is_new ? present == nullptr || present->is_empty : present != nullptr;
+      if (!is_as_asked || !volumes_of(users_).contains(copy.name))
+        return Failure{"the volume " + copy.name + " has changed since the request. Run the same command again"};
+      if (present == nullptr) continue;
+      if (view_.is_tied(*present)) return Failure{"another application or a global service uses " + copy.name};
+      if (present->is_lost() && !present->is_missing) continue;
+      const std::string instance = present->instance;
+      TRY(require_ready(view_, instance, {copy.name}));
+      put(copy, instance);
+    }
+    return {};
+  }
+
+  // Each of several copies keeps its services, and so needs a node of its own.
+  Status<> replace_lost_replicas() {
+    for (const RestoredCopy& first : RestoredCopies(open_)) {
+      if (first.is_new || !replaced_by(first)->is_lost() || copies_of(ledger_, app_, first.name).size() == 1) continue;
+      const std::string gone = replaced_by(first)->instance;
+      for (const std::set<std::string>& group : view_.groups_on(app_, gone)) {
+        const auto was_there = [&](const RestoredCopy& copy) {
+          return !copy.is_new && group.contains(copy.name) && replaced_by(copy)->instance == gone;
+        };
+        if (group.contains(first.name)) TRY(put_on_new_node(open_copies(was_there), view_.users_on(app_, gone, group)));
+      }
+    }
+    return {};
+  }
+
+  Status<> add_first_copies() {
+    const RestoredCopies first = open_copies([](const RestoredCopy& copy) { return !copy.is_new || copy.number == 1; });
+    PlacementRequest request{app_, users_};
+    for (const RestoredCopy& copy : first) request.restored[copy.name] = bytes_of(copy);
+    VolumeLedger placed = ledger_;
+    for (const Obstacle& obstacle : place_groups(view_, request, placed)) TRY(failure_of(obstacle));
+    for (const RestoredCopy& copy : first) {
+      const std::string instance = copies_of(placed, app_, copy.name).at(0)->instance;
+      TRY(require_ready(view_, instance, {copy.name}));
+      put(copy, instance);
+    }
+    return {};
+  }
+
+  Status<> add_further_copies() {
+    while (!open_.empty()) {
+      const RestoredCopy first = open_.front();
+      VolumeUsers users = users_;
+      std::erase_if(users, [&](const VolumeUser& user) { return !user.volumes.contains(first.name); });
+      for (VolumeUser& user : users) user.replicas = 1;
+      const auto is_with_it = [&](const RestoredCopy& copy) {
+        return copy.snapshot == first.snapshot && volumes_of(users).contains(copy.name);
+      };
+      // Only the services with replicas go there, and the backup tells which those were.
+      const RestoredCopies copies = open_copies(is_with_it);
+      for (const BackedUpCopy& saved : copies_in(source_, first.source)) {
+        if (saved.id == first.id && !saved.services.empty())
+          std::erase_if(users, [&](const VolumeUser& user) { return !saved.services.contains(user.name); });
+      }
+      TRY(put_on_new_node(copies, users));
+    }
+    return {};
+  }
+
+  std::string app_;
+  const AppBackup& source_;
+  RestoredCopies open_;  // those without a node
+  VolumeLedger ledger_;
+  DataView view_;
+  VolumeUsers users_ = users_in(view_.docker.services, app_);
+  DataSteps steps_;
+};
+
+void add_as(DataSteps& steps, const DataSteps& places, DataStep::Kind kind) {
+  for (DataStep step : places) {
+    step.kind = kind;
+    steps.push_back(std::move(step));
+  }
+}
+
+}  // namespace
+
+Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request) {
+  const std::string& app = request.app;
+  const AppBackup& source = request.source.value();
+  if (!view.is_deployed(app)) return Failure{app + " is not deployed"};
+  if (source.database && !view.has_database(app)) return Failure{app + " has no database"};
+  RestoredCopies copies = TRY(requested_copies(view, request, source));
+  const DataSteps fetches = TRY(RestorePlacement(view, app, source, std::move(copies)).run());
+  DataSteps steps;
+  for (const DataStep& fetch : fetches) {
+    std::set<std::string> added = fetch.volumes;
+    std::erase_if(added, [&](const std::string& volume) {
+      const VolumeCopy* present = own_copy(view.ledger, app, volume, fetch.instance);
+      return present != nullptr && present->is_live() && !present->is_empty;
+    });
+    std::ranges::copy(plan_claim(view, fetch.instance, added), std::back_inserter(steps));
+  }
+  const std::string loader = source.database ? TRY(any_node(view)) : "";
+  if (source.database) steps.push_back({DataStep::kConnect, loader});
+  steps.push_back({DataStep::kStop});
+  const auto has_files = [&](const VolumeCopy& copy) {
+    return copy.belongs_to(app) && copy.is_live() && !copy.is_empty;
+  };
+  const bool has_data = std::ranges::any_of(view.ledger.copies, has_files) || view.has_database(app);
+  if (has_data && !request.skips_backup) std::ranges::copy(TRY(plan_backup(view, app)), std::back_inserter(steps));
+  add_as(steps, fetches, DataStep::kFetch);
+  // The database goes first: it can still refuse.
+  if (source.database)
+    steps.insert(steps.end(),
+                 {{DataStep::kFetchDump, loader, {}, source.database->snapshot}, {DataStep::kLoad, loader}});
+  add_as(steps, fetches, DataStep::kSwitch);
+  add_as(steps, fetches, DataStep::kSwap);
+  steps.push_back({DataStep::kRedeploy});
+  if (source.database) steps.push_back({DataStep::kDiscard, loader});
+  return steps;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,18 @@
+// Translates between the ledger's copies and its homes, so that old and new agents can lead in turn during a roll.
+#pragma once
+
+#include <vector>
+
+#include "records/volumes.h"
+
+namespace terrace::node {
+
+std::vector<VolumeHome> homes_of(const VolumeLedger& ledger);
+
+// Brings the copies in line with the homes that an older agent has changed. It forgets no copy that may have data.
+VolumeLedger take_over_homes(VolumeLedger ledger);
+
+// Marks the copies that an older agent has moved away or erased.
+void take_over_obsolete(VolumeLedger& ledger, const NodeVolumes& obsolete, int64_t now);
+
+}  // namespace terrace::node

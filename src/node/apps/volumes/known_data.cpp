@@ -1,0 +1,119 @@
+#include "node/apps/volumes/known_data.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/file_system.h"
+#include "node/apps/volumes/copies.h"
+
+namespace terrace::node {
+
+namespace {
+
+Obstacle unknown_backups(const std::string& volume) {
+  return {Obstacle::kUnknownBackups, fmt::format("it is not known yet whether {} has a backup", volume), {}, "", true};
+}
+
+Obstacle backed_up_data(const VolumeCopy& copy, const AppBackup& backup, const std::string& fate) {
+  const bool is_own = backup.app == copy.app;
+  // A restore takes such a backup only by its ID.
+  const std::string id = backup.kind == BackupKind::kBeforeRestore ? " " + backup.id : "";
+  return {Obstacle::kMissingData,
+          fmt::format("{} {}, and the backup {}{} has {}", copy.name, fate, backup.id,
+                      is_own ? "" : " of " + backup.app, id.empty() ? "its data" : "the data that a restore replaced"),
+          {copy.name},
+          "terrace apps restore " + backup.app + id};
+}
+
+// Returns whether the user had the copy at this path, also under an earlier name of the service. A copy that it no
+// longer mounts also counts in a folder above or below.
+bool was_at(const VolumeCopy& copy, const VolumeUsers& users, const VolumeUser& user, const std::string& path) {
+  return std::ranges::any_of(copy.paths, [&](const std::string& each) {
+    const std::string service = each.substr(0, each.find(':'));
+    const std::string earlier = each.substr(each.find(':') + 1);
+    const bool is_nested = earlier.starts_with(path + "/") || path.starts_with(earlier + "/");
+    return (earlier == path || (is_nested && !user.volumes.contains(copy.name))) &&
+           (service == user.name || (find_user(users, service) == nullptr && !volumes_of(users).contains(copy.name)));
+  });
+}
+
+// Returns the data that the user had at a path, or an empty string.
+std::string predecessor_at(const VolumeView& view, const PlacementRequest& request, const VolumeLedger& ledger,
+                           const VolumeUser& user, const std::string& path) {
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (!copy.belongs_to(user.app) || copy.is_empty || (copy.is_lost() && view.backup_for(copy) == nullptr)) continue;
+    if (copy.name != user.mounts.at(path) && !was_at(copy, request.users, user, path)) continue;
+    const bool can_keep = is_named_volume(copy.name) && is_named_volume(user.mounts.at(path));
+    return fmt::format("{} on {}{}", copy.name, copy.instance,
+                       can_keep ? fmt::format(" (to keep that, mount a volume with name: {})", copy.name) : "");
+  }
+  // Versions of older commands have volumes without names, and images have their own.
+  for (const Service* service : view.services_of(user.app)) {
+    if (service->name != user.name) continue;
+    const auto is_nameless = [&](const Mount& each) {
+      return each.holds_data && each.source.empty() && clean_path(each.target) == path;
+    };
+    if (std::ranges::any_of(service->task.mounts, is_nameless) ||
+        image_volumes_of(view.reports, service->full_name).contains(path))
+      return "a volume without a name, which is deleted with its task";
+  }
+  return {};
+}
+
+// Another application may define it as a volume that the ledger does not list, such as one of EFS.
+bool is_present(const VolumeView& view, const VolumeLedger& ledger, const std::string& volume) {
+  const auto is_copy = [&](const VolumeCopy& copy) { return copy.name == volume && copy.is_live(); };
+  const auto mounts = [&](const Service& each) {
+    return std::ranges::count(each.task.mounts, volume, &Mount::source) > 0;
+  };
+  return std::ranges::any_of(ledger.copies, is_copy) || std::ranges::any_of(view.docker.services, mounts);
+}
+
+}  // namespace
+
+std::optional<Obstacle> known_data(const VolumeView& view, const PlacementRequest& request, const VolumeLedger& ledger,
+                                   const VolumeUser& user, const std::string& volume) {
+  if (!view.policy.wait_for_known_data) return std::nullopt;
+  if (is_named_volume(volume)) {
+    if (view.backups == nullptr) return unknown_backups(volume);
+    const VolumeCopy copy{user.app, volume, ""};
+    const AppBackup* backup = view.backup_for(copy);
+    const auto deleted = ledger.deleted.find(volume);
+    if (backup != nullptr && (deleted == ledger.deleted.end() || deleted->second < backup->time))
+      return backed_up_data(copy, *backup, "is on no node");
+  }
+  for (const auto& [path, name] : user.mounts) {
+    const std::string before =
+        request.is_change && name == volume ? predecessor_at(view, request, ledger, user, path) : "";
+    if (!before.empty())
+      return Obstacle{Obstacle::kMissingData,
+                      fmt::format("{} would get a new {} at {}, in place of {}", user.name, volume, path, before),
+                      {volume}};
+  }
+  if (request.is_change && request.external.contains(volume) && !is_present(view, ledger, volume))
+    return Obstacle{
+        Obstacle::kMissingData, fmt::format("no node has files in the external volume {}", volume), {volume}};
+  return std::nullopt;
+}
+
+std::optional<Obstacle> awaited_data(const VolumeView& view, const VolumeCopy& lost) {
+  if (!is_named_volume(lost.name) || !view.policy.wait_for_known_data) return std::nullopt;
+  if (view.backups == nullptr) return unknown_backups(lost.name);
+  const AppBackup* backup = view.backup_for(lost);
+  if (backup == nullptr) return std::nullopt;
+  return backed_up_data(lost, *backup,
+                        (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.instance);
+}
+
+void add_missing_data(std::optional<Obstacle>& all, const Obstacle& more) {
+  if (!all) {
+    all = more;
+  } else if (!overlap(all->volumes, more.volumes)) {
+    all->why += "; " + more.why;
+    all->volumes.insert(more.volumes.begin(), more.volumes.end());
+    if (all->command.empty()) all->command = more.command;
+  }
+}
+
+}  // namespace terrace::node

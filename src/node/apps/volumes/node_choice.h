@@ -1,0 +1,37 @@
+// Chooses the node for a group's volumes. Deploys, restores and moves all ask this pure function.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/result.h"
+#include "node/apps/volumes/users.h"
+#include "node/apps/volumes/volume_view.h"
+
+namespace terrace::node {
+
+struct NodeNeed {
+  VolumeUsers users = {};  // each with the replicas that it has on this node
+  uint64_t bytes = 0;
+  std::map<std::string, std::string> forbidden = {};  // instances, with a predicate such as "is leaving"
+  std::set<std::string> avoided = {};                 // the last choice
+  std::string only = {};                              // the one instance to consider; empty for all
+  VolumeUsers neighbors = {};  // of the application. The ledger's places count for them, even before they have tasks
+};
+
+struct NoNode {
+  std::string why;        // a sentence without its capital and its period
+  bool may_pass = false;  // a node that is not ready would do
+  bool fits_new_worker = false;
+};
+
+// Returns a ready node that meets the constraints, and has room for the reservations and the data. It prefers a worker,
+// then a disk that is not nearly full, then few volumes, and then free space.
+Result<std::string, NoNode> choose_node(const VolumeView& view, const VolumeLedger& ledger, const NodeNeed& need);
+
+// Returns how many tasks of the user fit on an instance, next to those of other services.
+uint64_t room_for(const VolumeView& view, const VolumeUser& user, const std::string& instance);
+
+}  // namespace terrace::node

@@ -1,0 +1,77 @@
+#include "node/apps/volumes/volume_view.h"
+
+#include <algorithm>
+#include <ranges>
+#include <tuple>
+
+#include "node/apps/volumes/copies.h"
+
+namespace terrace::node {
+
+bool VolumeView::is_deployed(const std::string& app) const {
+  if (!records.contains(app) || records.at(app).phase == AppPhase::kRemoving) return false;
+  return records.at(app).phase != AppPhase::kFailed || !services_of(app).empty();
+}
+
+bool VolumeView::is_settled(const std::string& app) const {
+  return !records.contains(app) || terrace::is_settled(records.at(app).phase, !services_of(app).empty());
+}
+
+std::string VolumeView::request_of(const std::string& app) const {
+  return records.contains(app) ? records.at(app).request : "";
+}
+
+std::vector<const Service*> VolumeView::services_of(const std::string& app) const {
+  std::vector<const Service*> found;
+  for (const Service& service : docker.services) {
+    if (service.app == app) found.push_back(&service);
+  }
+  return found;
+}
+
+const SwarmNode* VolumeView::node_of(const std::string& instance) const {
+  const SwarmNode* found = nullptr;
+  // A node that has joined again is listed twice for a while.
+  for (const SwarmNode& node : docker.nodes) {
+    if (node.instance == instance && (found == nullptr || node.is_schedulable())) found = &node;
+  }
+  return found;
+}
+
+bool VolumeView::is_ready(const std::string& instance) const {
+  const SwarmNode* node = node_of(instance);
+  return node != nullptr && node->is_schedulable();
+}
+
+const VolumeInventory* VolumeView::inventory_of(const std::string& instance) const {
+  const auto report = reports.find(instance);
+  if (report == reports.end()) return nullptr;
+  const std::optional<VolumeInventory>& inventory = report->second.inventory;
+  return inventory ? &*inventory : nullptr;
+}
+
+std::optional<uint64_t> VolumeView::bytes_of(const std::string& volume, const std::string& instance) const {
+  const auto report = reports.find(instance);
+  if (report == reports.end() || !report->second.volumes.contains(volume)) return std::nullopt;
+  return report->second.volumes.at(volume);
+}
+
+const AppBackup* VolumeView::backup_for(const VolumeCopy& copy) const {
+  const AppBackup* newest = nullptr;
+  if (backups == nullptr) return newest;
+  // Applications can share a volume, or hand it on. A backup before a restore has what the operator wanted to replace.
+  const auto rank = [&](const AppBackup& each) {
+    return std::tuple(each.app == copy.app, each.kind != BackupKind::kBeforeRestore, each.time);
+  };
+  for (const auto& [app, all] : *backups) {
+    for (const AppBackup& backup : std::views::reverse(all)) {
+      const std::vector<BackedUpCopy> saved = copies_in(backup, copy.name);
+      if (std::ranges::count(saved, copy.number, &BackedUpCopy::number) == 0) continue;
+      if (newest == nullptr || rank(*newest) < rank(backup)) newest = &backup;
+      if (backup.kind != BackupKind::kBeforeRestore) break;
+    }
+  }
+  return newest;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,95 @@
+#include "node/apps/volumes/volume_warnings.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "compose/labels.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/rollout.h"
+
+namespace terrace::node {
+
+namespace {
+
+void explain_obstacle(ServiceView& service, const VolumeLedger& ledger, const std::string& app,
+                      const Obstacle& obstacle) {
+  const bool is_missing = obstacle.kind == Obstacle::kMissingData;
+  const char* code = is_missing ? warning_code::kVolumeLost : warning_code::kUnplaced;
+  std::string advice = obstacle.command.empty() ? "" : fmt::format(" Run \"{}\".", obstacle.command);
+  if (is_missing)
+    advice = fmt::format(R"( To restore the data, run "{}". To go on without it, run "{}".)", obstacle.command,
+                         create_command(app, obstacle.volumes));
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (is_missing && copy.is_found && obstacle.volumes.contains(copy.name))
+      advice += fmt::format(" The tasks then get the copy of {} that is still on {}.", copy.name, copy.instance);
+  }
+  service.warnings[code] =
+      fmt::format("Tasks of {} wait, because {}.{}", fmt::join(obstacle.services, ", "), obstacle.why, advice);
+  if (!obstacle.command.empty()) service.commands[code] = obstacle.command;
+  if (service.running < service.desired) service.why = (is_missing ? "waiting for a restore: " : "") + obstacle.why;
+}
+
+void explain_split(ServiceView& service, const VolumeLedger& ledger, const std::string& app,
+                   const std::string& volume) {
+  std::vector<std::string> places, commands;
+  for (const VolumeCopy* copy : copies_of(ledger, app, volume)) {
+    if (copy->services.empty()) continue;
+    places.push_back(fmt::format("{} on {}", fmt::join(services_of(*copy), " and "), copy->instance));
+    commands.push_back(fmt::format("\"terrace apps volumes delete -node={} {}\"", copy->instance, volume));
+  }
+  service.warnings[warning_code::kVolumeSplit] = fmt::format(
+      "These services have different copies of {}: {}. Take a backup, and delete the copy that you don't need, with "
+      "{}. Its services then get the other one.",
+      volume, fmt::join(places, ", "), fmt::join(commands, " or "));
+  service.commands[warning_code::kVolumeSplit] = "terrace apps volumes";
+}
+
+void explain_copies(ServiceView& service, const VolumeUser& user, const VolumeView& view, const VolumeLedger& ledger) {
+  const bool waits = service.phase == ServicePhase::kStarting && service.running < service.desired;
+  for (const std::string& volume : user.volumes) {
+    if (!user.is_colocated && is_named_volume(volume)) service.separate_volumes.insert(volume);
+    if (is_split(ledger, user.app, volume)) explain_split(service, ledger, user.app, volume);
+    for (const VolumeCopy* copy : copies_of(ledger, user.app, volume)) {
+      if (!copy->loss.empty() && service.volume_loss.find(copy->loss) == std::string::npos)
+        service.volume_loss += (service.volume_loss.empty() ? "" : " ") + copy->loss;
+      if (!waits || !copy->services.contains(user.name)) continue;
+      if (copy->is_lost()) {
+        service.why = fmt::format("waiting for {}, which was on {} and is lost", volume, copy->instance);
+      } else if (!view.is_ready(copy->instance)) {
+        service.why = fmt::format(
+            "waiting for the node {0}, which has {1}. To give up that node and its data, run "
+            "\"terrace autorepair replace {0}\"",
+            copy->instance, fmt::join(user.volumes, ", "));
+      }
+    }
+  }
+}
+
+}  // namespace
+
+void explain_volumes(AppReport& app, const VolumeView& view, const VolumeLedger& ledger,
+                     const std::vector<Obstacle>& obstacles) {
+  const VolumeUsers users = users_in(view.docker.services, app.name);
+  for (const Obstacle& each : obstacles) app.awaited_volumes.insert(each.volumes.begin(), each.volumes.end());
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (copy.app == app.name && copy.is_lost() && volumes_of(users).contains(copy.name))
+      app.awaited_volumes.insert(copy.name);
+  }
+  for (ServiceView& service : app.services) {
+    if (const std::set<std::string> paths = image_volumes_of(view.reports, app.name + "_" + service.name);
+        !paths.empty())
+      service.warnings[warning_code::kImageVolume] = fmt::format(
+          "{} has files in {}, a VOLUME of its image. They are in no backup, and its next task starts without them. "
+          "Copy them out with \"terrace apps exec\", and then mount a volume at exactly that path. If the files don't "
+          "matter, give it the label {}: \"true\".",
+          service.name, fmt::join(paths, ", "), compose::kDisposableLabel);
+    if (const VolumeUser* user = find_user(users, service.name)) explain_copies(service, *user, view, ledger);
+    for (const Obstacle& obstacle : obstacles) {
+      if (obstacle.services.contains(service.name)) explain_obstacle(service, ledger, app.name, obstacle);
+    }
+  }
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,69 @@
+// Knows what `docker compose` on one machine would show each task. It never reads the ledger.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "simulation/scenario.h"
+
+namespace terrace::simulation {
+
+// The content of a copy. Each copy that begins empty begins a new line of writes.
+struct Mark {
+  int line = 0;  // 0 while it is empty
+  int write = 0;
+  bool operator==(const Mark&) const = default;
+};
+
+class Judge {
+ public:
+  explicit Judge(Scenario& scenario) : scenario_(scenario) {}
+
+  // A task reads a copy, and may write it.
+  void touch(const std::string& service, const std::string& volume, Mark& mark, bool writes) {
+    if (mark.line == 0) mark.line = ++counter_;
+    int& latest = latest_[{volume, mark.line}];
+    if (mark.write != latest && !may_be_stale_.contains(volume))
+      scenario_.violated(service + " sees an outdated copy of " + volume);
+    latest = mark.write = writes ? ++counter_ : mark.write;
+  }
+
+  // All replicas of a service run, and see these lines. Terrace has said that further replicas have copies of their
+  // own, so one must be the line of the single machine.
+  void compare(const std::string& service, const std::string& volume, const std::set<int>& seen) {
+    std::set<int>& possible = lines_.try_emplace(volume, seen).first->second;
+    std::erase_if(possible, [&](int line) { return !seen.contains(line); });
+    if (possible.empty()) scenario_.violated(service + " does not see the data of " + volume);
+    may_be_stale_.erase(volume);
+  }
+
+  // Terrace has said that the volume's data is gone, or the operator has given it up.
+  void excuse(const std::string& volume) {
+    lines_.erase(volume);
+    may_be_stale_.insert(volume);
+  }
+
+  // Returns the lines that may be the single machine's. There are none before the first task.
+  std::set<int> lines_of(const std::string& volume) const {
+    return lines_.contains(volume) ? lines_.at(volume) : std::set<int>();
+  }
+  void expect(const std::string& volume, const std::set<int>& lines) {
+    lines_[volume] = lines;
+    if (lines.empty()) lines_.erase(volume);
+  }
+  void rewind(const std::string& volume, Mark mark) { latest_[{volume, mark.line}] = mark.write; }
+  bool is_latest(const std::string& volume, Mark mark) {
+    return mark.line != 0 && latest_[{volume, mark.line}] == mark.write;
+  }
+
+ private:
+  Scenario& scenario_;
+  int counter_ = 0;
+  std::map<std::string, std::set<int>> lines_;
+  std::map<std::pair<std::string, int>, int> latest_;
+  std::set<std::string> may_be_stale_;
+};
+
+}  // namespace terrace::simulation

@@ -1,0 +1,320 @@
+#include "simulation/volumes/life.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text.h"
+#include "node/apps/data/data_report.h"
+#include "node/apps/data/restored_copies.h"
+#include "node/apps/deploy/render.h"
+#include "simulation/volumes/shapes.h"
+
+namespace terrace::simulation {
+
+namespace {
+
+constexpr int kCommands = 12;
+constexpr int kMaxPasses = 300;  // of one command
+constexpr int kMaxAdvice = 12;
+constexpr int64_t kPassSeconds = 50;
+constexpr std::array kApps = {"shop", "staging"};
+
+}  // namespace
+
+Life::Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(LifeChaos&))
+    : Scenario(seed, trace), chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8}, policy_(policy) {
+  if (focus != nullptr) focus(chaos_);
+  leader_.failure_rate = chaos_.fault_rate;
+  for (int i = 1 + draw_below(3); i >= 0; --i) swarm_.add_worker(std::to_string(i % 2));
+  if (!chaos_.reports_volumes) return;
+  Mark& mark = swarm_.disks[one_of(*this, swarm_.docker.nodes).id][kExternalVolume];
+  judge_.touch("the operator", kExternalVolume, mark, true);
+  judge_.expect(kExternalVolume, {mark.line});
+}
+
+// ---- Time and faults ------------------------------------------------------------------------------------------------
+
+void Life::suffer() {
+  ++faults_;
+  node::SwarmNode& node = swarm_.docker.nodes.at(draw_below(static_cast<int>(swarm_.docker.nodes.size())));
+  const int kind = draw_below(8);
+  if (kind < 2) {
+    // No application has had these, so terrace has nobody to tell.
+    for (const VolumeReport& each : node::volume_reports(leader_.view())) {
+      if (each.is_found && each.instance == node.id && each.name == kExternalVolume) judge_.excuse(each.name);
+    }
+    swarm_.replace_worker(std::string(node.id));
+  } else if (kind < 4) {
+    say(node.id + " is down");
+    node.state = node::SwarmNode::State::kDown;
+  } else {
+    if (kind == 4) say("the swarm is rebuilt");
+    if (kind == 4) swarm_.rebuild();
+    leader_.hand_over();
+  }
+}
+
+void Life::tick() {
+  swarm_.now += kPassSeconds;
+  for (node::SwarmNode& node : swarm_.docker.nodes) {
+    if (node.is_down() && draw() < 0.4) node.state = node::SwarmNode::State::kReady;
+  }
+  if (!calm_ && draw() < chaos_.fault_rate) suffer();
+  swarm_.schedule();
+  if (chaos_.reports_volumes) swarm_.report_volumes();
+  leader_.pass();
+}
+
+void Life::settle() {
+  for (int passes = 0; !over_; ++passes) {
+    tick();
+    const auto is_settled = [&](const char* app) { return leader_.view().is_settled(app); };
+    if (leader_.requests.empty() && std::ranges::none_of(leader_.book.jobs, &DataJob::is_active) &&
+        std::ranges::all_of(kApps, is_settled))
+      return;
+    if (passes == kMaxPasses) violated("a command does not end");
+  }
+}
+
+// ---- Commands -------------------------------------------------------------------------------------------------------
+
+bool Life::note(const std::string& command, const std::string& error) {
+  error_ = error;
+  say(command + (error.empty() ? " succeeds" : " fails: " + error));
+  if (error.empty()) ++successes[command];
+  return error.empty();
+}
+
+// `known` are the volumes that existed before the rollout, or that the operator has let start empty.
+void Life::check_paths(const std::string& app, const node::VolumeUsers& before, const std::set<std::string>& known) {
+  for (const node::VolumeUser& user : node::users_in(swarm_.docker.services, app)) {
+    const node::VolumeUser* old = node::find_user(before, user.name);
+    for (const auto& [path, volume] : user.mounts) {
+      if (old != nullptr && old->replicas > 0 && old->mounts.contains(path) && !known.contains(volume))
+        violated(fmt::format("{} gets the empty {} in place of {}, unasked", user.name, volume, old->mounts.at(path)));
+    }
+  }
+}
+
+bool Life::roll_out(const std::string& command, const std::string& app, const AppTarget& target,
+                    std::set<std::string> empty) {
+  say(fmt::format("{} {}: version {}, scales {}, empty {}", command, app, target.version, target.scales, empty));
+  DesiredApp desired;
+  desired.request = std::to_string(++ids_);
+  desired.version = target.version;
+  desired.scales = target.scales;
+  desired.migrates = command != "scale";
+  desired.empty_volumes = {desired.request, empty};
+  const node::VolumeUsers before = node::users_in(swarm_.docker.services, app);
+  empty.merge(node::volumes_of(before));
+  for (const auto& [instance, volumes] : swarm_.disks) {
+    for (const auto& [name, mark] : volumes) empty.insert(name);
+  }
+  requested_[app] = target;
+  leader_.request(app, desired);
+  settle();
+  if (faults_ == 0) check_paths(app, before, empty);
+  return note(command, leader_.records.at(app).why);
+}
+
+void Life::deploy(const nlohmann::json& project) {
+  const std::string version = std::to_string(leader_.versions.size());
+  leader_.versions[version] = stored_document(project);
+  if (traces()) say(project.at("services").dump());
+  const AppTarget target{version, leader_.records.contains("shop") ? leader_.records["shop"].target.scales : Scales()};
+  bool runs = roll_out("deploy", "shop", target);
+  for (int i = 0; i < 2 && !runs && draw() < 0.9 && follow(error_); ++i) runs = roll_out("deploy", "shop", target);
+  if (runs || project_.is_null()) project_ = project;
+}
+
+bool Life::run_job(const std::string& command, DataRequest request) {
+  say(fmt::format("{} {} {} {}", command, request.app, request.volume, request.instance));
+  const std::string id = std::to_string(++ids_);
+  request.time = swarm_.now;
+  leader_.requests[id] = std::move(request);
+  settle();
+  const auto job = std::ranges::find(leader_.book.jobs, id, &DataJob::id);
+  return note(command, job == leader_.book.jobs.end() ? "its end is forgotten" : job->error);
+}
+
+void Life::restore(const AppBackup& backup, const std::string& app) {
+  const std::string command = app == backup.app ? "restore" : "restore -into";
+  const bool is_deployed = leader_.view().is_deployed(app);
+  const AppTarget target = is_deployed ? leader_.records.at(app).target : AppTarget{backup.version, {}};
+  const nlohmann::json& document = leader_.versions.at(target.version);
+  Result<node::VolumeNames> names = node::VolumeNames();
+  if (app != backup.app)
+    names = node::names_in_copy(backup.app, leader_.versions.at(backup.version), app, document, is_deployed);
+  if (!names.ok()) return (void)note(command, names.error().message);
+  const node::RestoreTarget present{app, node::users_in(document, app, target.scales),
+                                    node::volume_reports(leader_.view()), *names};
+  const auto copies = node::match_copies(backup, present, policy_.restore_by_copy);
+  if (!copies.ok()) return (void)note(command, copies.error().message);
+  DataRequest request{
+      .kind = DataJobKind::kRestore, .app = app, .source = backup, .skips_backup = draw() < 0.5, .copies = *copies};
+  if (!is_deployed) {
+    request.first.version = backup.version;
+    for (const auto& [name, service] : document.at("services").items()) request.first.scales[name] = 0;
+  }
+  say("from the backup " + backup.id);
+  const auto volumes_of = [&](const std::string& each) {
+    return node::volumes_of(node::users_in(swarm_.docker.services, each));
+  };
+  if (run_job(command, request) && app != backup.app && node::overlap(volumes_of(app), volumes_of(backup.app)))
+    violated(app + " shares a volume with its source");
+}
+
+void Life::delete_copy(const std::string& instance, const std::string& volume) {
+  std::string app = "shop";
+  for (const VolumeReport& each : node::volume_reports(leader_.view())) {
+    if (each.name != volume || each.instance != instance) continue;
+    if (each.is_used && !each.is_lost) return;
+    if (!each.app.empty()) app = each.app;
+  }
+  judge_.excuse(volume);
+  run_job("delete", {.kind = DataJobKind::kErase, .app = app, .volume = volume, .instances = {instance}});
+  judge_.excuse(volume);
+}
+
+// As `terrace roll` does: moves what can move, and terminates the node if the ledger has nothing left on it.
+void Life::replace_worker() {
+  const std::string instance = one_of(*this, swarm_.docker.nodes).id;
+  for (bool has_moved = true; has_moved && !over_;) {
+    const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
+    const auto next = std::ranges::find_if(
+        volumes, [&](const VolumeReport& each) { return each.instance == instance && each.is_movable; });
+    has_moved =
+        next != volumes.end() && run_job("move", {.kind = DataJobKind::kMove, .app = next->app, .instance = instance});
+  }
+  tick();
+  if (!swarm_.disks.contains(instance) || leader_.ledger.guarded().contains(instance)) return;
+  const std::map<std::string, Mark> deleted = swarm_.disks.at(instance);
+  swarm_.replace_worker(instance);
+  note("roll", "");
+  for (const auto& each : deleted) {
+    const auto has_it = [&](auto& disk) {
+      return disk.second.contains(each.first) && disk.second.at(each.first) == each.second;
+    };
+    if (judge_.is_latest(each.first, each.second) && judge_.lines_of(each.first).contains(each.second.line) &&
+        std::ranges::none_of(swarm_.disks, has_it))
+      violated("a roll deletes " + each.first + ", which it neither lists nor moves");
+  }
+}
+
+// `terrace down all` keeps only the backups.
+void Life::recreate_cluster() {
+  say("down and up");
+  ++faults_;
+  std::set<std::string> saved;
+  for (const auto& [app, backups] : leader_.backups) {
+    for (const AppBackup& backup : backups) saved.merge(backup.volumes());
+  }
+  for (const VolumeCopy& copy : leader_.ledger.copies) {
+    if (!saved.contains(copy.name)) judge_.excuse(copy.name);
+  }
+  for (const node::SwarmNode& node : std::vector(swarm_.docker.nodes)) swarm_.replace_worker(node.id);
+  swarm_.rebuild();
+  leader_.records.clear();
+  leader_.ledger = {};
+  leader_.book = {};
+  deploy(project_);
+}
+
+bool Life::follow(const std::string& advice) {
+  std::vector<std::string> commands = split(advice, '"');
+  std::erase_if(commands, [](const std::string& each) { return !each.starts_with("terrace apps "); });
+  if (commands.empty() || over_) return false;
+  const std::vector<std::string> words = split(one_of(*this, commands), ' ');
+  const auto node = [&] { return words.at(4).substr(words.at(4).find('=') + 1); };
+  if (words[2] == "restore") {
+    std::vector<AppBackup> backups = leader_.backups.at(words[3]);
+    std::erase_if(backups, [&](const AppBackup& each) {
+      return words.size() > 4 ? each.id != words[4] : each.kind == BackupKind::kBeforeRestore;
+    });
+    restore(backups.back(), words[3]);
+  } else if (words[3] == "create") {
+    const std::set<std::string> volumes(words.begin() + 5, words.end());
+    if (!leader_.records.contains(words[4])) return false;
+    const AppRecord& record = leader_.records.at(words[4]);
+    const bool was_refused = std::ranges::includes(record.missing_volumes, volumes) && requested_.contains(words[4]);
+    roll_out("create", words[4], AppTarget(was_refused ? requested_.at(words[4]) : record.target), volumes);
+  } else if (words[3] == "move") {
+    run_job("volumes move", {.kind = DataJobKind::kMove,
+                             .app = words[5].starts_with("staging") ? "staging" : "shop",
+                             .instance = node(),
+                             .volume = words[5],
+                             .target = words[6]});
+  } else {
+    delete_copy(node(), words[5]);
+  }
+  return true;
+}
+
+void Life::take_command() {
+  const std::string app = draw() < 0.15 && leader_.records.contains("staging") ? "staging" : "shop";
+  const std::vector<const node::Service*> services = leader_.view().services_of(app);
+  const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
+  const int kind = draw_below(24);
+  if (kind < 5 && !leader_.backups[app].empty())
+    return restore(one_of(*this, leader_.backups[app]), kind < 3 ? app : "staging");
+  if (kind == 5 && !volumes.empty()) {
+    const VolumeReport copy = one_of(*this, volumes);
+    return delete_copy(copy.instance, copy.name);
+  }
+  if (kind >= 6 && kind < 9) return replace_worker();
+  if (services.empty() || kind >= 19) return deploy(edited_project(*this, project_));
+  const node::Service& service = *one_of(*this, services);
+  AppTarget target = leader_.records.at(app).target;
+  if (kind < 11) {
+    run_job("backup", {DataJobKind::kBackup, app});
+  } else if (kind < 14) {
+    note("run", leader_.run(service) ? "" : "it does not start");
+    leader_.pass();
+  } else if (kind < 17) {
+    target.scales[service.name] = draw_below(4);
+    roll_out("scale", app, target);
+  } else if (kind == 17) {
+    roll_out("rollback", "shop", {one_of(*this, leader_.versions).first, {}});
+  } else if (draw() < 0.6) {
+    note("remove", "");
+    leader_.remove(app);
+    tick();
+  } else {
+    recreate_cluster();
+  }
+}
+
+// Without faults, the commands that terrace prints bring all tasks back.
+void Life::check_recovery(const std::string& app) {
+  for (int i = 0; i < kMaxAdvice && !over_; ++i) {
+    settle();
+    swarm_.schedule();
+    if (swarm_.has_all_tasks(app)) return;
+    if (follow(leader_.warnings(app))) follow(error_);
+  }
+  const std::string warnings = leader_.warnings(app);
+  // It may have constraints or replicas that these workers can't meet.
+  if (!over_ && warnings.find("no node fits") == std::string::npos)
+    violated("the tasks of " + app + " do not return. " + warnings);
+}
+
+std::vector<std::string> Life::run() {
+  if (chaos_.reports_volumes) swarm_.report_volumes();
+  leader_.pass();
+  deploy(new_project(*this));
+  for (int i = 0; i < kCommands && !over_; ++i) {
+    if (draw() < 0.7) follow(leader_.warnings("shop"));
+    take_command();
+  }
+  calm_ = true;
+  leader_.failure_rate = 0;
+  for (node::SwarmNode& node : swarm_.docker.nodes) node.state = node::SwarmNode::State::kReady;
+  for (const char* app : kApps) check_recovery(app);
+  if (over_ && traces()) say(to_text(VolumeLedger{leader_.ledger.copies}));
+  return violations_;
+}
+
+}  // namespace terrace::simulation

@@ -1,0 +1,55 @@
+// The life of a generated application and its copy for staging: an operator's commands, and faults at any moment.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "simulation/volumes/model_leader.h"
+
+namespace terrace::simulation {
+
+struct LifeChaos {
+  double fault_rate = 0;        // in each pass
+  bool reports_volumes = true;  // the workers' agents are new
+};
+
+class Life final : public Scenario {
+ public:
+  Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(LifeChaos&) = nullptr);
+  std::vector<std::string> run();
+
+  std::map<std::string, int> successes;  // by command
+
+ private:
+  void tick();
+  void suffer();
+  void settle();
+  void take_command();
+  bool note(const std::string& command, const std::string& error);
+  // Runs one of the commands that a text names. Returns whether it names any.
+  bool follow(const std::string& advice);
+  void check_recovery(const std::string& app);
+
+  bool roll_out(const std::string& command, const std::string& app, const AppTarget& target,
+                std::set<std::string> empty = {});
+  void check_paths(const std::string& app, const node::VolumeUsers& before, const std::set<std::string>& known);
+  void deploy(const nlohmann::json& project);
+  bool run_job(const std::string& command, DataRequest request);
+  void restore(const AppBackup& backup, const std::string& app);
+  void delete_copy(const std::string& instance, const std::string& volume);
+  void replace_worker();
+  void recreate_cluster();
+
+  LifeChaos chaos_;
+  node::VolumePolicy policy_;
+  Judge judge_{*this};
+  ModelSwarm swarm_{*this, judge_};
+  ModelLeader leader_{*this, judge_, swarm_, policy_};
+  nlohmann::json project_;
+  std::map<std::string, AppTarget> requested_;  // last, by application
+  std::string error_;                           // of the last command
+  int ids_ = 10'000'000;
+};
+
+}  // namespace terrace::simulation

@@ -1,0 +1,304 @@
+#include "simulation/volumes/model_leader.h"
+
+#include <algorithm>
+
+#include "base/json_fields.h"
+#include "base/try.h"
+#include "compose/cron.h"
+#include "node/apps/data/ledger_changes.h"
+#include "node/apps/deploy/lock_ports.h"
+#include "node/apps/deploy/render.h"
+#include "node/apps/volumes/copies.h"
+#include "node/apps/volumes/holds.h"
+#include "node/apps/volumes/homes.h"
+#include "node/apps/volumes/rollout.h"
+#include "node/apps/volumes/volume_warnings.h"
+
+namespace terrace::simulation {
+
+namespace {
+
+constexpr int64_t kRolloutSeconds = 600;
+
+std::optional<node::StepResult> done_if(bool is_done) {
+  return is_done ? std::optional(node::StepResult{.key = "key"}) : std::nullopt;
+}
+
+}  // namespace
+
+ModelLeader::ModelLeader(Scenario& scenario, Judge& judge, ModelSwarm& swarm, node::VolumePolicy policy)
+    : scenario_(scenario), judge_(judge), swarm_(swarm), policy_(policy) {
+  stacks_.backups = {"bucket", "region", "off", 100, 60, ""};
+}
+
+node::DataView ModelLeader::view() const {
+  return {
+      {swarm_.now, swarm_.docker, records, swarm_.reports, swarm_.terminated, is_new_ ? nullptr : &backups, policy_},
+      ledger,
+      stacks_};
+}
+
+const DataJob* ModelLeader::job_of(const std::string& app) const {
+  const auto found =
+      std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
+  return found == book.jobs.end() ? nullptr : &*found;
+}
+
+void ModelLeader::store(VolumeLedger next) {
+  if (next == ledger) return;
+  ledger = std::move(next);
+  ledger.homes = node::homes_of(ledger);
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (copy.loss.empty() || !told_.insert(copy.loss).second) continue;
+    scenario_.say("  warning: " + copy.loss);
+    const auto is_named = [&](const std::string& instance) { return copy.loss.ends_with(instance + "."); };
+    if (std::ranges::any_of(swarm_.terminated, is_named)) judge_.excuse(copy.name);
+  }
+}
+
+void ModelLeader::hand_over() {
+  scenario_.say("another node leads");
+  const VolumeLedger stored = node::take_over_homes(from_text<VolumeLedger>(to_text(ledger)).value());
+  if (stored != ledger) scenario_.violated("the ledger changes when it is stored and read");
+  book = from_text<DataBook>(to_text(book)).value();
+  is_new_ = true;
+}
+
+std::string ModelLeader::warnings(const std::string& app) const {
+  AppReport report;
+  report.name = app;
+  for (const node::Service* service : view().services_of(app)) report.services.emplace_back().name = service->name;
+  if (obstacles_.contains(app)) node::explain_volumes(report, view(), ledger, obstacles_.at(app));
+  std::string text;
+  for (const ServiceView& service : report.services) {
+    for (const auto& [code, sentence] : service.warnings) text += sentence + " ";
+  }
+  return text;
+}
+
+// ---- Rollouts -------------------------------------------------------------------------------------------------------
+
+void ModelLeader::request(const std::string& app, DesiredApp desired) {
+  AppRecord record;
+  record.request = desired.request;
+  record.target = desired.target();
+  record.good = records[app].good;
+  record.since = swarm_.now;
+  record.is_requested = true;
+  records[app] = record;
+  desired_[app] = std::move(desired);
+}
+
+void ModelLeader::remove(const std::string& app) {
+  records.erase(app);
+  swarm_.remove_services(app, {});
+}
+
+bool ModelLeader::run(const node::Service& service) {
+  const auto constraints = node::run_constraints(swarm_.docker, ledger, service);
+  return constraints.ok() && swarm_.run_once(service, policy_.hold_runs ? *constraints : service.own_constraints());
+}
+
+void ModelLeader::label_nodes(const node::VolumeUsers& users, bool prunes) {
+  const auto changed = node::hold_labels(swarm_.docker, ledger, users, prunes);
+  for (node::SwarmNode& node : swarm_.docker.nodes) {
+    if (changed.contains(&node)) node.labels = changed.at(&node);
+  }
+}
+
+void ModelLeader::submit(const std::string& app, const AppRecord& record, const node::VolumeUsers& users) {
+  const nlohmann::json& document = versions.at(record.target.version);
+  label_nodes(users, false);
+  for (const auto& [name, service] : document.at("services").items()) {
+    const nlohmann::json& deploy = object_at(service, "deploy");
+    uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
+    if (record.target.scales.contains(name)) replicas = record.target.scales.at(name);
+    nlohmann::json spec{{"Name", app + "_" + name}, {"Labels", object_at(deploy, "labels")}};
+    spec["Labels"].update({{node::kStackLabel, app}, {node::kDeployLabel, "d"}});
+    if (node::is_idle(service)) spec["Labels"][node::kIdleLabel] = "true";
+    if (text_at(deploy, "mode") == "replicated-job") {
+      spec["Mode"]["ReplicatedJob"]["TotalCompletions"] = replicas;
+    } else {
+      spec["Mode"]["Replicated"]["Replicas"] = node::is_idle(service) ? 0 : replicas;
+    }
+    nlohmann::json& task = spec["TaskTemplate"];
+    for (const node::Mount& each : node::mounts_in(app, document, service).mounts)
+      task["ContainerSpec"]["Mounts"].push_back(
+          {{"Type", "volume"}, {"Source", each.source}, {"Target", each.target}, {"ReadOnly", each.is_read_only}});
+    task["Placement"]["Constraints"] = list_at(object_at(deploy, "placement"), "constraints");
+    if (const node::VolumeUser* user = node::find_user(users, name)) {
+      task["Placement"]["Constraints"].push_back(node::hold_for(*user, ledger));
+      spec["Labels"][node::kHeldLabel] = "1";
+      if (node::can_lock(service, replicas, node::places_of(*user, ledger).size()))
+        spec["EndpointSpec"]["Ports"][0] = {{"PublishMode", "host"}, {"PublishedPort", 61000 + app[1] * 26 + name[0]}};
+    }
+    swarm_.put_service(spec);
+  }
+  swarm_.remove_services(app, document.at("services"));
+  for (const node::Service* service : view().services_of(app)) {
+    if (desired_[app].migrates && service->labels.contains(compose::kMigrationLabel)) run(*service);
+  }
+}
+
+void ModelLeader::fail_rollout(AppRecord& record, const std::string& why) const {
+  scenario_.say("  the rollout fails: " + why);
+  const bool rolls_back = record.phase == AppPhase::kDeploying && !record.good.version.empty();
+  if (record.phase == AppPhase::kDeploying) record.why = why;
+  record.phase = rolls_back ? AppPhase::kRollingBack : AppPhase::kFailed;
+  if (rolls_back) record.target = record.good;
+  record.since = swarm_.now;
+  record.is_requested = false;
+  record.deploy.clear();
+}
+
+void ModelLeader::roll_out(const std::string& app, AppRecord& record) {
+  if (!record.deploy.empty() && view().services_of(app).empty()) {  // the swarm is new
+    if (has_ended(record.phase)) record.phase = AppPhase::kDeploying;
+    record.since = swarm_.now;
+    record.deploy.clear();
+  }
+  if (has_ended(record.phase)) return;
+  if (swarm_.now - record.since > kRolloutSeconds) return fail_rollout(record, "its tasks wait");
+  if (record.deploy.empty()) {
+    const node::PlacementRequest request =
+        node::placement_request(app, versions.at(record.target.version), desired_[app], record);
+    const auto placed = node::place_rollout(view(), ledger, request, {});
+    if (!placed.ok() && !placed.error().is_retryable) {
+      record.missing_volumes = placed.error().missing_volumes;
+      fail_rollout(record, placed.error().why);
+    }
+    if (!placed.ok()) return;
+    store(*placed);
+    for (const std::string& volume : request.empty_volumes) judge_.excuse(volume);
+    submit(app, record, request.users);
+    record.deploy = "d";
+  } else if (swarm_.has_all_tasks(app)) {
+    record.phase = record.phase == AppPhase::kDeploying ? AppPhase::kRunning : AppPhase::kRolledBack;
+    record.good = record.target;
+    record.is_requested = false;
+  }
+}
+
+void ModelLeader::hold_services() {
+  node::VolumeUsers users;
+  for (const auto& [app, record] : records)
+    std::ranges::move(node::users_in(swarm_.docker.services, app), std::back_inserter(users));
+  label_nodes(users, true);
+  for (const node::Service& service : swarm_.docker.services) {
+    const DataJob* job = job_of(service.app);
+    if (!obstacles_.contains(service.app) || !view().is_settled(service.app) || (job != nullptr && job->holds))
+      continue;
+    if (const auto spec = node::held_spec(swarm_.docker, ledger, service)) swarm_.put_service(*spec);
+  }
+}
+
+// ---- Jobs -----------------------------------------------------------------------------------------------------------
+
+ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
+  if (!TRY(node::may_run(view(), job))) return done_if(false);
+  const DataStep& step = job.step();
+  const std::string id = std::to_string(snapshots.size());
+  const bool fails = scenario_.draw() < failure_rate;
+  for (const std::string& volume : step.volumes) {
+    Mark& mark = swarm_.disks.at(step.instance)[volume];
+    if (fails && step.kind == DataStep::kCopyIn) mark = {-1, -1};  // half of the files
+    if (fails) continue;
+    if (step.kind == DataStep::kClaim && mark.line != 0) return Failure{"the node has another volume " + volume};
+    if (step.kind == DataStep::kErase) mark = {};
+    if (step.kind == DataStep::kCopyIn) mark = snapshots.at(job.snapshot).marks.at(volume);
+    if (step.kind == DataStep::kSave || step.kind == DataStep::kCopyOut) {
+      snapshots[id].marks[volume] = mark;
+      snapshots[id].lines[volume] = judge_.lines_of(volume);
+    }
+    if (step.kind == DataStep::kSwap) {
+      const std::string& source = std::ranges::find(step.copies, volume, &RestoredCopy::name)->source;
+      judge_.rewind(volume, mark = snapshots.at(step.snapshot).marks.at(source));
+      judge_.expect(volume, snapshots.at(step.snapshot).lines.at(source));
+    }
+  }
+  if (fails) return Failure{std::string("the node's disk is full")};
+  return std::optional(node::StepResult{.snapshot = id});
+}
+
+ModelLeader::Progress ModelLeader::change_request(const DataJob& job) {
+  const std::string& app = job.request.app;
+  const std::string id = node::run_of(job).id;
+  if (desired_[app].job == id) {
+    const AppRecord& record = records.at(app);
+    if (has_ended(record.phase) && record.phase != AppPhase::kRunning) return Failure{record.why};
+    return done_if(has_ended(record.phase));
+  }
+  DesiredApp desired;
+  desired.request = desired.job = id;
+  desired.migrates = job.step().kind == DataStep::kRedeploy;
+  const AppTarget& target = desired.migrates ? records.at(app).target : job.request.first;
+  desired.version = target.version;
+  desired.scales = desired.migrates && !job.request.first.version.empty() ? job.request.scales : target.scales;
+  request(app, desired);
+  return done_if(false);
+}
+
+ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
+  const std::string& app = job.request.app;
+  switch (job.step().kind) {
+    case DataStep::kPrepare:
+      return done_if(view().is_settled(app) && !is_new_);
+    case DataStep::kHold:
+      return done_if(std::exchange(job.holds, job.holds || view().is_settled(app)));
+    case DataStep::kStop:
+      return done_if(node::are_tasks_stopped(view(), job));
+    case DataStep::kRecord:
+      if (std::ranges::count(backups[app], job.backup) == 0) backups[app].push_back(job.backup);
+      return done_if(true);
+    case DataStep::kSwitch:
+    case DataStep::kRelease:
+      store(node::ledger_after_step(view(), job));
+      return done_if(true);
+    case DataStep::kStart:
+      return done_if(TRY(node::have_started(view(), job, {})));
+    case DataStep::kRemove:
+      remove(app);
+      return done_if(true);
+    case DataStep::kCreate:
+    case DataStep::kRedeploy:
+      return change_request(job);
+    default:
+      return job.step().is_run() ? take_run(job) : done_if(true);
+  }
+}
+
+void ModelLeader::take_steps() {
+  for (DataJob& job : book.jobs) {
+    if (!job.is_active()) continue;
+    if (scenario_.traces()) scenario_.say("  " + node::progress_text(job));
+    const Progress progress = take_step(job);
+    if (is_new_) continue;  // the step is taken again
+    if (!progress.ok()) {
+      node::fail_step(view(), book, job, progress.error().message);
+    } else if (const std::optional<node::StepResult>& result = *progress) {
+      node::finish_step(view(), book, job, *result);
+    }
+  }
+  node::begin_jobs(view(), requests, book);
+  for (const DataJob& job : book.jobs) requests.erase(job.id);
+  node::follow_fills(book, ledger);
+  for (const node::Service& service : swarm_.docker.services) {
+    const DataJob* job = job_of(service.app);
+    if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(node::kStoppedLabel)) continue;
+    if (const auto spec = node::spec_for_job(view(), job, service)) swarm_.put_service(*spec);
+  }
+}
+
+void ModelLeader::pass() {
+  VolumeLedger next = ledger;
+  obstacles_ = node::update_ledger(view(), &book, next);
+  store(std::move(next));
+  take_steps();
+  for (auto& [app, record] : records) {
+    if (job_of(app) == nullptr || !job_of(app)->holds) roll_out(app, record);
+  }
+  hold_services();
+  is_new_ = false;
+}
+
+}  // namespace terrace::simulation

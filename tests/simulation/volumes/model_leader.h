@@ -1,0 +1,70 @@
+// The swarm leader's pass. Every decision on volumes and jobs is the agent's own function. This class stands in for
+// Docker's client, restic, and the phases of a rollout.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/apps/data/data_jobs.h"
+#include "node/apps/volumes/ledger.h"
+#include "simulation/volumes/model_swarm.h"
+
+namespace terrace::simulation {
+
+struct Snapshot {
+  std::map<std::string, Mark> marks;           // by volume
+  std::map<std::string, std::set<int>> lines;  // Judge::lines_of() at that time
+};
+
+class ModelLeader {
+ public:
+  ModelLeader(Scenario& scenario, Judge& judge, ModelSwarm& swarm, node::VolumePolicy policy);
+
+  void pass();
+  // Another node leads. It knows only the bucket, and the last one may not have stored its last step.
+  void hand_over();
+  void request(const std::string& app, DesiredApp desired);
+  void remove(const std::string& app);
+  bool run(const node::Service& service);
+
+  node::DataView view() const;
+  // Returns the warnings of `terrace status`.
+  std::string warnings(const std::string& app) const;
+
+  std::map<std::string, nlohmann::json> versions;
+  AppRecords records;
+  VolumeLedger ledger;
+  DataBook book;
+  node::AppBackups backups;
+  std::map<std::string, Snapshot> snapshots;
+  std::map<std::string, DataRequest> requests;
+  double failure_rate = 0;  // of the runs on data
+
+ private:
+  using Progress = Result<std::optional<node::StepResult>>;
+
+  void store(VolumeLedger next);
+  void roll_out(const std::string& app, AppRecord& record);
+  void fail_rollout(AppRecord& record, const std::string& why) const;
+  void submit(const std::string& app, const AppRecord& record, const node::VolumeUsers& users);
+  void label_nodes(const node::VolumeUsers& users, bool prunes);
+  void hold_services();
+  void take_steps();
+  Progress take_step(DataJob& job);
+  Progress change_request(const DataJob& job);
+  Progress take_run(const DataJob& job);
+  const DataJob* job_of(const std::string& app) const;
+
+  Scenario& scenario_;
+  Judge& judge_;
+  ModelSwarm& swarm_;
+  node::VolumePolicy policy_;
+  node::StackSettings stacks_;
+  std::map<std::string, DesiredApp> desired_;
+  node::Obstacles obstacles_;
+  std::set<std::string> told_;  // the sentences about lost data
+  bool is_new_ = false;
+};
+
+}  // namespace terrace::simulation

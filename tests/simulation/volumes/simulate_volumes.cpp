@@ -1,0 +1,66 @@
+// simulate-volumes: runs the swarm leader's decisions on volumes with generated applications, one life per seed.
+//   simulate-volumes [SEEDS [FIRST]]     runs SEEDS lives (20000) from the seed FIRST (1)
+//   simulate-volumes -seed N             runs one life and prints its trace
+//   simulate-volumes -mutations          turns one rule off at a time; a life must then find a violation
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "simulation/volumes/life.h"
+
+namespace {
+
+using terrace::node::VolumePolicy;
+using terrace::simulation::Life;
+using terrace::simulation::LifeChaos;
+
+void without_faults(LifeChaos& chaos) {
+  chaos = {.fault_rate = 0, .reports_volumes = false};
+}
+
+const terrace::simulation::Mutation<VolumePolicy, LifeChaos> kMutations[] = {
+    {"a restore pairs copies by the order of their nodes", [](VolumePolicy& policy) { policy.restore_by_copy = false; },
+     without_faults, 1},
+    {"services that share a volume are placed one by one", [](VolumePolicy& policy) { policy.group_services = false; },
+     without_faults, 1},
+    {"a run does not take its node from the ledger", [](VolumePolicy& policy) { policy.hold_runs = false; },
+     without_faults, 1},
+    {"the ledger forgets a dropped volume", [](VolumePolicy& policy) { policy.keep_unused_copies = false; },
+     without_faults, 1},
+    {"a new volume hides earlier data", [](VolumePolicy& policy) { policy.wait_for_known_data = false; },
+     without_faults, 1},
+};
+
+int run_lives(uint64_t count, uint64_t first) {
+  constexpr size_t kKindsOfCommands = 13;
+  std::map<std::string, int> successes;
+  int failed = 0, faults = 0;
+  for (uint64_t seed = first; seed < first + count && failed < 20; ++seed) {
+    Life life(seed, VolumePolicy(), false);
+    const std::vector<std::string> violations = life.run();
+    for (const auto& [command, times] : life.successes) successes[command] += times;
+    faults += life.faults();
+    if (violations.empty()) continue;
+    fmt::print("seed {}: {}\n", seed, violations.front());
+    ++failed;
+  }
+  fmt::print("Commands that succeeded: {}\n{} lives from {}: {} faults; {} lives failed\n", successes, count, first,
+             faults, failed);
+  if (failed > 0) fmt::print("See one happen: simulate-volumes -seed N\n");
+  return failed == 0 && successes.size() == kKindsOfCommands ? 0 : 1;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const auto number = [&](int index, uint64_t otherwise) {
+    return argc > index ? std::strtoull(argv[index], nullptr, 10) : otherwise;
+  };
+  const std::string mode = argc > 1 ? argv[1] : "";
+  if (mode == "-seed") return Life(number(2, 1), VolumePolicy(), true).run().empty() ? 0 : 1;
+  if (mode == "-mutations") return terrace::simulation::run_mutations<Life>(kMutations, number(2, 300), "");
+  return run_lives(number(1, 20'000), number(2, 1));
+}
