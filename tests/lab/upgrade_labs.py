@@ -19,6 +19,7 @@ from polling import until
 IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
 RELEASE, OLD_ETCD = "d128274", "3.5.36"
 (NEW_ETCD,) = re.findall(r":v(\S+)", (releases.ROOT / "platform" / IMAGE_FILE).read_text())
+WITH_BACKUPS = "fe732cdc"  # the first release that has them
 
 
 def versions(one: lab.Lab) -> list[str | None]:
@@ -76,7 +77,7 @@ class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
         self.old = str(releases.terrace(release) / "terrace")
         for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
-        super().__init__("-empty", "-backups")
+        super().__init__("-empty", *["-backups"] * (release == WITH_BACKUPS))
 
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
@@ -167,12 +168,12 @@ class DatabaseCase(UpgradeCase):
         self.assertGreater(answered, 100)
 
 
-class FromTheLastRelease(DatabaseCase):
+class TakingOverVolumes(DatabaseCase):
     def in_volume(self, script: str) -> str:
         return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
 
-    def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
-        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
+    def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
+        self.create(WITH_BACKUPS, releases.etcd_version(WITH_BACKUPS), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.in_volume("echo saved >mark")
@@ -192,9 +193,9 @@ class FromTheLastRelease(DatabaseCase):
         self.assertEqual(self.in_volume("cat mark"), "saved\n")
 
 
-class FromBeforeLocks(DatabaseCase):
-    def test_a_deploy_adds_the_lock(self) -> None:
-        self.create("9173c602", releases.etcd_version("9173c602"), members=1, workers=1)
+class FromTheLastRelease(DatabaseCase):
+    def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
+        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.upgrade()

@@ -12,8 +12,8 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
     "node": ["runtime", "docker", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat",
-             "apps/versions", "apps/tasks", "apps/state", "apps/history", "apps/registry", "apps/confinement",
-             "apps/runs", "apps/deploy", "apps/placement", "apps/data", "apps", "updates", ""],
+             "apps/versions", "apps/tasks", "apps/volumes", "apps/state", "apps/history", "apps/registry",
+             "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data", "apps", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
                 "nodes", "run", "apps", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",

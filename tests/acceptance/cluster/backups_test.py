@@ -1,5 +1,6 @@
 """The backup bucket and restores of an RDS server, on the emulator. tests/lab/backup_labs.py has the nodes' part."""
 
+import base64
 import datetime
 import json
 import re
@@ -68,6 +69,9 @@ class Bucket(Case):
         report["time"] = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%SZ}"
         volume = {"name": "shop_data", "app": "shop", "instance": "i-1"}
         report["data"] = {"backups": True, "volumes": [volume], "jobs": []}
+        compose = {"services": {"web": {"image": "shop:1", "volumes": ["data:/data"]}}, "volumes": {"data": {}}}
+        version = {"files": {"compose.yaml": base64.b64encode(json.dumps(compose).encode()).decode()}}
+        s3.put_object(Bucket=records, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
 
         def request() -> str:
             s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))

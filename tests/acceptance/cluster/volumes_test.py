@@ -2,6 +2,7 @@
 
 import base64
 import json
+import pathlib
 import subprocess
 import unittest
 from typing import Any
@@ -103,13 +104,13 @@ class Volumes(cluster.AppliedCase):
         ):
             home = {"app": "shop", "service": "db", "volumes": ["listed"], "instances": [self.worker]}
             self.put("apps/volumes.json", homes=[home])
-            output = self.terrace.directory / "output"
+            output = pathlib.Path(self.terrace.directory, "output")
             command = [self.terrace.program, *line.split()]
             place = {"cwd": self.terrace.directory, "env": self.terrace.environment, "stdin": subprocess.PIPE}
             with output.open("w") as file, subprocess.Popen(command, stdout=file, stderr=file, **place) as process:
                 until("it asks", lambda path=output: "Enter a value" in path.read_text(), 120, output.read_text)
                 self.put("apps/volumes.json", homes=[home | {"volumes": ["late", "listed"]}])
-                process.communicate(b"harbor\n", timeout=120)
+                process.communicate(b"yes\nharbor\n" if " apply " in line else b"harbor\n", timeout=120)
             self.assertEqual((process.returncode, self.workers()), (1, [self.worker]), line)
             self.assertIn(f"{self.worker} has late\n", output.read_text(), line)
 

@@ -1,4 +1,4 @@
-// A volume that starts anew lacks what the migrations have written.
+// A recreated volume lacks what the migrations have written.
 #pragma once
 
 #include "node/apps/volumes/volume_view.h"
