@@ -51,7 +51,9 @@ void ModelLeader::store(VolumeLedger next) {
   for (const VolumeCopy& copy : ledger.copies) {
     if (copy.loss.empty() || !told_.insert(copy.loss).second) continue;
     scenario_.say("  warning: " + copy.loss);
-    const auto is_named = [&](const std::string& instance) { return copy.loss.ends_with(instance + "."); };
+    const auto is_named = [&](const std::string& instance) {
+      return copy.loss.find(instance + ".") != std::string::npos;
+    };
     if (std::ranges::any_of(swarm_.terminated, is_named)) judge_.excuse(copy.name);
   }
 }

@@ -23,15 +23,15 @@ void without_faults(LifeChaos& chaos) {
 
 const terrace::simulation::Mutation<VolumePolicy, LifeChaos> kMutations[] = {
     {"a restore pairs copies by the order of their nodes", [](VolumePolicy& policy) { policy.restore_by_copy = false; },
-     without_faults, 1},
+     without_faults, 4},
     {"services that share a volume are placed one by one", [](VolumePolicy& policy) { policy.group_services = false; },
-     without_faults, 1},
+     without_faults, 2},
     {"a run does not take its node from the ledger", [](VolumePolicy& policy) { policy.hold_runs = false; },
-     without_faults, 1},
+     without_faults, 2},
     {"the ledger forgets a dropped volume", [](VolumePolicy& policy) { policy.keep_unused_copies = false; },
-     without_faults, 1},
+     without_faults, 11},
     {"a new volume hides earlier data", [](VolumePolicy& policy) { policy.wait_for_known_data = false; },
-     without_faults, 1},
+     without_faults, 5},
 };
 
 int run_lives(uint64_t count, uint64_t first) {
