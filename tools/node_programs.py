@@ -18,6 +18,7 @@ SUITE = "forky"  # Debian's next release. It moves, so the lab prints the versio
 # These run with Debian 12's libraries, runc and iptables.
 DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "dockerd")
 POSTGRESQL = "17"
+OTHER_POSTGRESQL = ("15", "16", "18")  # for the tests of dumps
 RESTIC = "0.18"
 IGNITION = "v2.24.0"
 
@@ -80,10 +81,11 @@ def install_docker() -> str:
         return ""
 
 
-def install_from_conda(program: str, package: str, version: str, parent: pathlib.Path) -> str:
-    """Returns the reason for a failure, or an empty string."""
+def install_from_conda(program: str, package: str, version: str, parent: pathlib.Path, name: str = "") -> str:
+    """`name` is that of the link, if it is not the program's. Returns the reason for a failure, or an empty string."""
+    linked = BIN / (name or program)
     with locked():
-        if (BIN / program).exists():
+        if linked.exists():
             return ""
         if shutil.which("micromamba") is None:
             return "micromamba, which installs it, is not on PATH"
@@ -91,14 +93,16 @@ def install_from_conda(program: str, package: str, version: str, parent: pathlib
         print(f"Installing {package} {version} into {prefix}", flush=True)
         if not referee.install_packages(prefix, f"{package}={version}"):
             return "micromamba could not install it"
-        link(prefix / "bin" / program)
+        linked.unlink(missing_ok=True)
+        linked.symlink_to(prefix / "bin" / program)
         return ""
 
 
-def install_postgresql() -> str:
+def install_postgresql(version: str = POSTGRESQL) -> str:
     # Root runs the server as nobody, who can't enter root's home.
     parent = pathlib.Path("/var/cache/terrace") if os.geteuid() == 0 else FOLDER
-    return install_from_conda("postgres", "postgresql", POSTGRESQL, parent)
+    name = "" if version == POSTGRESQL else f"postgres-{version}"
+    return install_from_conda("postgres", "postgresql", version, parent, name)
 
 
 def install_restic() -> str:

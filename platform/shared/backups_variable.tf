@@ -1,5 +1,5 @@
 variable "backups" {
-  description = "Backups of the applications' volumes, databases, versions and secrets, which also let volumes move between nodes. schedule is a cron line in UTC, @hourly, @daily, @weekly or off. keep is the number of backups of each kind. max_pause limits how many seconds a volume's writers are paused. region is that of the bucket, and can't be changed later. restic_image has restic 0.18 and BusyBox. null deletes the bucket. Changes a running cluster: in place."
+  description = "Backups of the applications' volumes, databases, versions and secrets, which also let volumes move between nodes. schedule is a cron line in UTC, @hourly, @daily, @weekly or off. keep is both the number of backups of each kind and the days of history. max_pause limits how many seconds a volume's writers are paused. region is that of the bucket, and can't be changed later. restic_image has restic 0.18 and BusyBox. null deletes the bucket. Changes a running cluster: in place."
   type = object({
     schedule     = optional(string, "@daily")
     keep         = optional(number, 14)
@@ -9,16 +9,7 @@ variable "backups" {
   })
   default = null
 
-  validation {
-    condition = var.backups == null ? true : contains(["off", "@hourly", "@daily", "@weekly"], var.backups.schedule) || try(alltrue([
-      for i, number in ["[0-5]?\\d", "[01]?\\d|2[0-3]", "0?[1-9]|[12]\\d|3[01]", "0?[1-9]|1[0-2]", "[0-7]"] : alltrue([
-        for part in split(",", regex("^ *(\\S+) +(\\S+) +(\\S+) +(\\S+) +(\\S+) *$", var.backups.schedule)[i]) :
-        can(regex("^((\\*|(${number})-(${number}))(/[1-9]\\d?)?|${number})$", part))
-      ])
-    ]), false)
-    error_message = "backups.schedule must be off, @hourly, @daily, @weekly, or a cron line of five fields with numbers, such as \"0 3 * * *\"."
-  }
-
+  # terrace checks the schedule itself, with the parser of the nodes.
   validation {
     condition     = var.backups == null ? true : alltrue([for each in [var.backups.keep, var.backups.max_pause] : each >= 1 && each <= 1000 && floor(each) == each])
     error_message = "backups.keep and backups.max_pause must be whole numbers from 1 to 1000."

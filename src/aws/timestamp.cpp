@@ -61,6 +61,7 @@ struct Reader {
 std::optional<Duration> moment(int year, int month, int day, int hour, int minute, int second, int64_t nanoseconds) {
   if (year < 1678 || year > 2261) return std::nullopt;  // more than a Duration holds
   if (month < 1 || month > 12 || day < 1 || day > 31 || hour > 24 || minute > 59 || second > 60) return std::nullopt;
+  if (!(std::chrono::year(year) / month / day).ok()) return std::nullopt;
   std::tm utc{};
   utc.tm_year = year - 1900;
   utc.tm_mon = month - 1;
@@ -69,6 +70,22 @@ std::optional<Duration> moment(int year, int month, int day, int hour, int minut
   utc.tm_min = minute;
   utc.tm_sec = second;
   return std::chrono::seconds(timegm(&utc)) + std::chrono::nanoseconds(nanoseconds);
+}
+
+// The rest of the text is the time zone. Without one it is UTC.
+std::optional<Duration> in_zone(std::optional<Duration> local, Reader reader) {
+  if (!local || !reader.ok) return std::nullopt;
+  reader.take(' ');
+  for (const std::string_view utc : {"", "Z", "z", "GMT", "UTC", "UT"}) {
+    if (reader.rest == utc) return local;
+  }
+  const int sign = reader.take('-') ? -1 : 1;
+  if (sign == 1) reader.need('+');
+  const int hours = reader.digits(2, 2);
+  reader.take(':');
+  const int minutes = reader.rest.empty() ? 0 : reader.digits(2, 2);
+  if (!reader.ok || !reader.rest.empty() || hours > 23 || minutes > 59) return std::nullopt;
+  return *local - sign * std::chrono::minutes(hours * 60 + minutes);
 }
 
 std::optional<Duration> parse_iso(std::string_view text) {
@@ -89,19 +106,7 @@ std::optional<Duration> parse_iso(std::string_view text) {
     second = reader.digits(2, 2);
   }
   int64_t nanoseconds = reader.fraction();
-  int offset = 0;
-  if (!reader.take('Z') && !reader.take('z') && !reader.rest.empty()) {
-    int sign = reader.take('-') ? -1 : 1;
-    if (sign == 1) reader.need('+');
-    offset = reader.digits(2, 2) * 60;
-    reader.take(':');
-    offset += reader.digits(2, 2);
-    offset *= sign;
-  }
-  if (!reader.ok || !reader.rest.empty()) return std::nullopt;
-  auto local = moment(year, month, day, hour, minute, second, nanoseconds);
-  if (!local) return std::nullopt;
-  return *local - std::chrono::minutes(offset);
+  return in_zone(moment(year, month, day, hour, minute, second, nanoseconds), reader);
 }
 
 // Sun, 25 Jan 2015 08:00:00.123 GMT
@@ -125,8 +130,7 @@ std::optional<Duration> parse_http_date(std::string_view text) {
   reader.need(':');
   int second = reader.digits(2, 2);
   int64_t nanoseconds = reader.fraction();
-  if (!reader.ok) return std::nullopt;
-  return moment(year, month, day, hour, minute, second, nanoseconds);
+  return in_zone(moment(year, month, day, hour, minute, second, nanoseconds), reader);
 }
 
 constexpr int64_t kMaxSeconds = 9'223'372'035;  // fits into a Duration with any fraction

@@ -76,6 +76,13 @@ Flags& Flags::text(std::string name, std::string* target, std::string value, std
               }});
 }
 
+Flags& Flags::nonempty(std::string name, std::string* target, std::string value, std::string help) {
+  return add({std::move(name), false, std::move(value), std::move(help), [target](const std::string& given) {
+                *target = given;
+                return !given.empty();
+              }});
+}
+
 Flags& Flags::list(std::string name, std::vector<std::string>* target, std::string value, std::string help) {
   return add({std::move(name), false, std::move(value), std::move(help), [target](const std::string& given) {
                 target->push_back(given);

@@ -28,6 +28,8 @@ class Flags {
   // the value in the help text. The targets outlive parse().
   Flags& boolean(std::string name, bool* target, std::string help);
   Flags& text(std::string name, std::string* target, std::string value, std::string help);
+  // Refuses an empty value, as from a variable that a script has not set.
+  Flags& nonempty(std::string name, std::string* target, std::string value, std::string help);
   Flags& list(std::string name, std::vector<std::string>* target, std::string value, std::string help);
   Flags& integer(std::string name, int* target, std::string value, std::string help);
   Flags& duration(std::string name, Duration* target, std::string value, std::string help);

@@ -11,12 +11,15 @@
 #include "aws/provider/advice.h"
 #include "cluster/type_advice.h"
 #include "cluster/values.h"
+#include "compose/cron.h"
+#include "compose/labels.h"
 #include "config/evaluation.h"
 #include "hcl/native_body.h"
 #include "hcl/parser.h"
 #include "hcl/scanner.h"
 #include "lang/convert.h"
 #include "lang/evaluator.h"
+#include "lang/members.h"
 
 namespace terrace::cluster {
 
@@ -88,6 +91,8 @@ class Checker {
       const bool is_text = set.has_content() && set.type() == lang::Type::string();
       if (name == "time_zone" && is_text && !checked.diagnostics.has_errors())
         check_time_zone(variable, set.as_string());
+      if (name == "backups" && value.has_content() && !checked.diagnostics.has_errors())
+        check_backups(variable, value, given.value);
       if (name == "region" && is_text && !aws::Partitions().known_region(set.as_string())) {
         add_invalid(variable, unknown_region(set.as_string()));
         continue;
@@ -208,6 +213,27 @@ class Checker {
     const std::size_t before = at == 0 ? std::string::npos : file.text.rfind('\n', at - 1);
     const std::size_t begin = before == std::string::npos ? 0 : before + 1;
     return file.text.substr(begin, file.text.find('\n', at) - begin);
+  }
+
+  // The swarm leader reads the schedule with the same parser.
+  void check_backups(const config::Variable& variable, const lang::Value& backups, const Given& given) {
+    if (variable.constraint.type.kind() != lang::TypeKind::kObject ||
+        variable.constraint.type.find_attribute("max_pause") == nullptr)
+      return;  // an operator's own
+    const std::string schedule = lang::text_of(backups, "schedule"), region = lang::text_of(backups, "region");
+    if (const auto cron = compose::CronLine::parse(schedule); !cron.ok() && schedule != compose::kNoBackups)
+      add_invalid(variable,
+                  fmt::format("backups.schedule must be off, or a cron line such as @daily or \"0 3 * * *\". {}.",
+                              cron.error()));
+    if (region.empty()) return;
+    const aws::Partitions partitions;
+    const lang::Value own = given.contains("region") ? given.at("region") : lang::Value();
+    if (!partitions.known_region(region)) {
+      add_invalid(variable, "backups.region is not valid: " + unknown_region(region));
+    } else if (own.has_content() && own.type() == lang::Type::string() &&
+               partitions.of_region(region).id != partitions.of_region(own.as_string()).id) {
+      add_invalid(variable, "backups.region must be in the same partition of AWS as " + own.as_string() + ".");
+    }
   }
 
   // Checks a time zone against this machine's database, if that has the zone's area.

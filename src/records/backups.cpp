@@ -57,6 +57,7 @@ void describe(Fields& fields, BackupPart& part) {
   fields.optional("volumes", part.volumes);
   fields.optional("pause", part.pause);
   fields.optional("copies", part.copies);
+  fields.optional("identity", part.identity);
 }
 
 void describe(Fields& fields, AppBackup& backup) {
@@ -73,6 +74,8 @@ void describe(Fields& fields, AppBackup& backup) {
   fields.always("sealed", backup.is_sealed);
   fields.required("parts", backup.parts);
   fields.optional("database", backup.database);
+  fields.optional("missing", backup.missing);
+  fields.optional("warnings", backup.warnings);
 }
 
 void describe(Fields& fields, BackedUpApp& app) {
@@ -80,6 +83,7 @@ void describe(Fields& fields, BackedUpApp& app) {
   fields.required("version", app.version);
   fields.always("scales", app.scales);
   fields.always("secrets", app.secrets);
+  fields.optional("missing_secrets", app.missing_secrets);
 }
 
 }  // namespace terrace::inline records

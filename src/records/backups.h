@@ -32,8 +32,12 @@ struct BackupPart {
   std::set<std::string> volumes = {};
   uint64_t pause = 0;                            // of the writers, in seconds
   std::map<std::string, SavedCopy> copies = {};  // by volume; empty in the backups of version 0.2
+  std::string identity = {};  // of a database; it differs for one that was created again. Empty as above
   bool operator==(const BackupPart&) const = default;
 };
+
+// Stands for the database among the names of volumes, which have no space.
+inline constexpr const char* kDatabasePart = "the database";
 
 // A backup exists once this is stored.
 struct AppBackup {
@@ -49,8 +53,12 @@ struct AppBackup {
   bool is_sealed = false;          // the root CA's key opens the password
   std::vector<BackupPart> parts;
   std::optional<BackupPart> database;
+  std::set<std::string> missing;      // the volumes that could not be saved, and kDatabasePart
+  std::vector<std::string> warnings;  // sentences about what a restore can't bring back
   bool operator==(const AppBackup&) const = default;
 
+  bool is_partial() const { return !missing.empty(); }
+  bool has_data() const { return !parts.empty() || database; }
   std::set<std::string> volumes() const;
   uint64_t bytes() const;
   uint64_t pause() const;
@@ -61,6 +69,7 @@ struct BackedUpApp {
   AppVersion version;
   Scales scales;
   std::map<std::string, std::string> secrets;  // values by key
+  std::set<std::string> missing_secrets = {};  // whose parameters were gone
 };
 
 void describe(Fields& fields, BackupPart& part);

@@ -45,6 +45,7 @@ void describe(Fields& fields, DataRequest& request) {
   fields.optional("target", request.target);
   fields.optional("instances", request.instances);
   fields.optional("copies", request.copies);
+  describe(fields, request.scope);
   describe(fields, request.origin);
   if (fields.is_reading() && request.kind == DataJobKind::kRestore && !request.source)
     throw InvalidField{"is missing", "source"};
@@ -79,6 +80,8 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("from", job.from);
   fields.optional("snapshot", job.snapshot);
   fields.optional("copied_since", job.copied_since);
+  fields.optional("previous_snapshot", job.previous_snapshot);
+  fields.optional("warnings", job.warnings);
   if (fields.is_reading() && job.is_active() && job.next >= job.steps.size())
     throw InvalidField{"is not a step", "next"};
 }
@@ -98,6 +101,8 @@ void describe(Fields& fields, BackupState& state) {
   fields.always("backup", state.backup);
   fields.always("check", state.check);
   fields.always("prune", state.prune);
+  fields.optional("partial", state.is_partial);
+  fields.optional("dead_runs", state.dead_runs);
 }
 
 void describe(Fields& fields, DataBook& book) {

@@ -45,6 +45,7 @@ struct DataRequest {
   // These two are what the operator's question has listed. Older commands leave them to the swarm leader.
   std::set<std::string> instances = {};                  // a deletion: whose copies
   std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
+  RestoreScope scope = {};                               // `source` and `copies` have nothing else
   bool operator==(const DataRequest&) const = default;
 };
 
@@ -104,15 +105,17 @@ struct DataJob {
   int64_t since = 0;          // the start of that attempt, or the job's end
   std::string obstacle = {};  // why the last attempt must be repeated
   std::string error = {};
-  bool holds = false;                  // no deploy or run of the application begins
-  std::set<std::string> stopped = {};  // these services get no replicas
-  std::set<std::string> awaited = {};  // those of them that ran before
-  bool has_replaced = false;           // a restore has changed the application's data
-  AppBackup backup = {};               // that it takes
-  bool is_recorded = false;            // that backup exists
-  std::string from = {};               // a move: the instance that the services last ran on
-  std::string snapshot = {};           // a move: its latest copy
-  uint64_t copied_since = 0;           // a move: when its first copy began, by that node's clock
+  bool holds = false;                      // no deploy or run of the application begins
+  std::set<std::string> stopped = {};      // these services get no replicas
+  std::set<std::string> awaited = {};      // those of them that ran before
+  bool has_replaced = false;               // a restore has changed the application's data
+  AppBackup backup = {};                   // that it takes
+  bool is_recorded = false;                // that backup exists
+  std::string from = {};                   // a move: the instance that the services last ran on
+  std::string snapshot = {};               // a move: its latest copy
+  uint64_t copied_since = 0;               // a move: when its first copy began, by that node's clock
+  std::string previous_snapshot = {};      // a move: the copy before the latest, which the receiving node has
+  std::vector<std::string> warnings = {};  // sentences
   bool operator==(const DataJob&) const = default;
 
   bool is_active() const { return state == DataJobState::kActive; }
@@ -134,6 +137,8 @@ struct BackupState {
   std::set<std::string> doomed;  // the tags of snapshots that belong to no backup
   uint64_t checks = 0;           // that have passed; each reads another part
   DataOutcome backup, check, prune;
+  bool is_partial = false;             // the last backup job has saved some parts, but not all
+  std::vector<std::string> dead_runs;  // the last ones that were seen to fail; their locks in restic are stale
   bool operator==(const BackupState&) const = default;
 };
 

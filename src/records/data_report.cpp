@@ -25,6 +25,11 @@ void describe_state(Fields& fields, DataJobState& state) {
   fields.required("state", AsWord<DataJobState>{state, kDataJobStates, DataJobState::kFailed});
 }
 
+void describe(Fields& fields, RestoreScope& scope) {
+  fields.optional("only", scope.only);
+  fields.optional("only_lost", scope.is_for_lost);
+}
+
 void describe(Fields& fields, VolumeReport& volume) {
   fields.required("name", volume.name);
   fields.always("app", volume.app);
@@ -57,6 +62,9 @@ void describe(Fields& fields, DataJobReport& job) {
   fields.optional("source", job.source);
   fields.optional("instances", job.instances);
   fields.optional("replaced", job.has_replaced);
+  fields.optional("starting", job.is_starting);
+  describe(fields, job.scope);
+  fields.optional("warnings", job.warnings);
 }
 
 void describe(Fields& fields, DataProblem& problem) {
@@ -74,6 +82,7 @@ void describe(Fields& fields, DataReport& report) {
   fields.optional("unsealed", report.unsealed);
   fields.optional("last_backups", report.last_backups);
   fields.optional("leftovers", report.leftovers);
+  fields.optional("backup_warnings", report.backup_warnings);
 }
 
 }  // namespace terrace::inline records

@@ -40,6 +40,15 @@ struct VolumeReport {
   bool is_tied = false;   // another application or a global service uses it, so it can't be moved or restored
 };
 
+// The part of a backup that an operator restores. By default it is all of it.
+struct RestoreScope {
+  std::set<std::string> only = {};  // volumes by their names in the backup, and kDatabasePart
+  bool is_for_lost = false;         // only the copies that no node has
+  bool operator==(const RestoreScope&) const = default;
+
+  bool is_whole() const { return only.empty() && !is_for_lost; }
+};
+
 struct DataJobReport {
   std::string id;
   DataJobKind kind = DataJobKind::kOther;
@@ -49,8 +58,11 @@ struct DataJobReport {
   std::string error;                // sentences
   std::string backup;               // that it has taken
   std::string source;               // the backup that it restores
-  std::set<std::string> instances;  // that its remaining steps need
+  std::set<std::string> instances;  // that its remaining steps need; of an ended move, the one it was to clear
   bool has_replaced = false;        // a restore has changed the application's data
+  bool is_starting = false;         // a restore has put all data in place, and starts the tasks
+  RestoreScope scope = {};
+  std::vector<std::string> warnings = {};  // sentences about what it has left out
 };
 
 struct DataProblem {
@@ -75,10 +87,12 @@ struct DataReport {
   std::set<std::string> unsealed;                    // the applications whose backups only the cluster's own key opens
   std::map<std::string, int64_t> last_backups = {};  // their times, by application
   std::vector<VolumeReport> leftovers = {};          // copies that are being filled, or have yet to be erased
+  std::map<std::string, std::vector<std::string>> backup_warnings = {};  // of each application's newest backup
 };
 
 void describe_kind(Fields& fields, DataJobKind& kind);
 void describe_state(Fields& fields, DataJobState& state);
+void describe(Fields& fields, RestoreScope& scope);
 void describe(Fields& fields, VolumeReport& volume);
 void describe(Fields& fields, DataJobReport& job);
 void describe(Fields& fields, DataReport& report);

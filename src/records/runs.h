@@ -30,7 +30,7 @@ struct Run {
   std::string instance = {};
   std::optional<int> exit_code = {};
   std::string why = {};
-  bool is_undone = false;  // a migration whose data a restore has replaced
+  bool is_undone = false;  // a migration whose data was restored or created anew since
   bool operator==(const Run&) const = default;
 
   bool is_active() const { return state == RunState::kPending || state == RunState::kRunning; }

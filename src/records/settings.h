@@ -30,7 +30,7 @@ struct BackupSettings {
   std::string bucket;
   std::string region;
   std::string schedule;      // a cron line, or "off"
-  uint64_t keep = 0;         // backups of each kind
+  uint64_t keep = 0;         // backups of each kind, and days
   uint64_t max_pause = 0;    // in seconds
   std::string restic_image;  // empty for the default
 };

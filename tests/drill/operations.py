@@ -125,7 +125,7 @@ class Operations:
         self.terminate(step, names[step.choice // 7 % len(names)])
 
     def terminate(self, step: Step, node: str) -> None:
-        """Follows the advice of `status`. Only the writes since the last backup may be lost."""
+        """Follows the advice of `status`. Only the writes to volumes since the last backup may be lost."""
         apps, history = self.scene.apps_on(node), self.scene.history
         for app in apps:
             self.back_up(step, app)
@@ -134,7 +134,7 @@ class Operations:
             self.scene.lab.run("replace", node)
             for app in apps:
                 advice.in_lab(self.scene.lab).run("app_volume_lost", f"terrace apps restore {app}")
-                history.undone.append(Outage(WRITES_OF[app], self.backups[app][1], time.time()))
+                history.undone.append(Outage([ON_VOLUMES[app]], self.backups[app][1], time.time()))
         fault.ended = time.time()
 
     def move(self, step: Step) -> None:
@@ -173,7 +173,7 @@ class Operations:
         app, began = app or step.app, time.time()
         with self.scene.outage([ON_VOLUMES[app]], 0):
             job = self.data_job(step, "backup", app)
-        if "backup" in job:
+        if job.get("state") == "succeeded":
             self.backups[app] = job["backup"], began
 
     def restore(self, step: Step) -> None:

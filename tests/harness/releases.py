@@ -11,7 +11,7 @@ import tempfile
 import user_cache
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LAST = "9173c602"  # the last release
+LAST = "fe732cdc"  # the last release
 
 
 def etcd(version: str) -> pathlib.Path:

@@ -19,6 +19,7 @@ from writers_app import DATABASES
 
 BUCKET = f"{world.ACCOUNT}-lab-backups"
 PASSPHRASE = "TERRACE_CA_PASSPHRASE=correct horse"
+OVERWRITE = "apps", "restore", "-auto-approve", "-skip-backup", "-allow-data-loss"
 Writes = dict[str, set[str]]
 
 
@@ -97,7 +98,7 @@ class UnderWrites(BackupCase):
         self.terrace("up", "-auto-approve", "backups")
         self.deploy_writers()
         for backup, written in [self.back_up() for _ in range(20)]:
-            self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+            self.terrace(*OVERWRITE, "shop", backup)
             self.assert_has(written)
 
 
@@ -126,7 +127,7 @@ class LateDisconnect(BackupCase):
 
         backup, written = self.back_up()
         self.assertIn("ready to accept", self.terrace("apps", "logs", "shop", "postgres", expect=1))
-        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+        self.terrace(*OVERWRITE, "shop", backup)
         self.assert_has(written)
 
 
@@ -190,7 +191,7 @@ class BadDays(BackupCase):
         (home,) = self.containers("shop_sqlite")
         self.swarm.run("replace", home)
         problem = until("status names the command", lambda: self.problems().get("app_volume_lost"), 300)
-        self.assertEqual(problem["command"], "terrace apps restore shop")
+        self.assertEqual(problem["command"], "terrace apps restore shop -lost")
         self.swarm.until_joined(1)
         self.assertEqual(self.containers("shop_sqlite"), {})
         self.terrace("apps", "backup", "shop", expect=1)
@@ -216,7 +217,7 @@ class BadDays(BackupCase):
             path.write_bytes(path.read_bytes()[:1000] + bytes(99_000) + path.read_bytes()[100_000:])
             self.aws("s3", "cp", str(path), f"s3://{BUCKET}/{pack['Key']}")
         stored = self.stored()
-        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", self.backup, expect=1)
+        self.terrace(*OVERWRITE, "shop", self.backup, expect=1)
         self.assert_has(stored)
         self.terrace("apps", "backup", "-check", "shop", expect=1)
         self.assertEqual(self.problems()["backup_damaged"]["severity"], "warning")
@@ -261,17 +262,18 @@ class Upkeep(BackupCase):
         self.deploy_with_schedule("* * * * *")
         manual, written = self.back_up()
         first = until("a backup is scheduled", lambda: self.backups() - {manual}, 120)
-        until("it has expired", lambda: not first <= self.backups(), 300)
+        seen = set(first)  # the first of each hour stays
+        until("one has expired", lambda: seen.update(kept := self.backups()) or seen - kept, 480)
         self.deploy_with_schedule("off")
 
         def is_pruned() -> bool:
             kept = self.as_json("apps", "backups", "shop")
-            return len(kept) == 3 and self.snapshots() == sum(len(each["parts"]) for each in kept)
+            return len(kept) <= 5 and self.snapshots() == sum(len(each["parts"]) for each in kept)
 
         until("restic has only the snapshots of the backups that are kept", is_pruned, 180)
         self.assertIn(manual, self.backups())
         self.terrace("apps", "backup", "-check", "shop")
-        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", manual)
+        self.terrace(*OVERWRITE, "shop", manual)
         self.assert_has(written)
 
     def a_restore_runs_the_migrations_that_its_data_lacks(self) -> None:
@@ -292,7 +294,7 @@ class Upkeep(BackupCase):
             return self.swarm.docker(worker, "exec", ids[0], *psql, "SELECT * FROM added")
 
         before = migrated()
-        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop", backup)
+        self.terrace(*OVERWRITE, "shop", backup)
         self.assertGreater(migrated(), before)
 
     def a_service_that_does_not_start_on_its_new_node_returns(self) -> None:

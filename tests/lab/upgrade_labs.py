@@ -19,7 +19,7 @@ from polling import until
 IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
 RELEASE, OLD_ETCD = "d128274", "3.5.36"
 (NEW_ETCD,) = re.findall(r":v(\S+)", (releases.ROOT / "platform" / IMAGE_FILE).read_text())
-WITH_BACKUPS = "fe732cdc"  # the first release that has them
+BEFORE_BACKUPS = "9173c602"  # the last release without them
 
 
 def versions(one: lab.Lab) -> list[str | None]:
@@ -77,7 +77,7 @@ class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
         self.old = str(releases.terrace(release) / "terrace")
         for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
-        super().__init__("-empty", *["-backups"] * (release == WITH_BACKUPS))
+        super().__init__("-empty", *["-backups"] * (release not in (RELEASE, BEFORE_BACKUPS)))
 
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
@@ -168,12 +168,12 @@ class DatabaseCase(UpgradeCase):
         self.assertGreater(answered, 100)
 
 
-class TakingOverVolumes(DatabaseCase):
+class FromTheLastRelease(DatabaseCase):
     def in_volume(self, script: str) -> str:
         return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
 
     def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
-        self.create(WITH_BACKUPS, releases.etcd_version(WITH_BACKUPS), members=1, workers=1)
+        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.in_volume("echo saved >mark")
@@ -193,9 +193,9 @@ class TakingOverVolumes(DatabaseCase):
         self.assertEqual(self.in_volume("cat mark"), "saved\n")
 
 
-class FromTheLastRelease(DatabaseCase):
+class FromBeforeBackups(DatabaseCase):
     def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
-        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
+        self.create(BEFORE_BACKUPS, releases.etcd_version(BEFORE_BACKUPS), members=1, workers=1)
         one = self.one
         self.deploy_database(one.old)
         self.upgrade()

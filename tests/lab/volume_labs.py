@@ -7,7 +7,7 @@ import tempfile
 import advice
 import lab
 import uploads_site
-from backup_labs import BackupCase
+from backup_labs import OVERWRITE, BackupCase
 from data_labs import with_deploy
 from polling import until
 
@@ -21,6 +21,7 @@ class SharingVolumes(BackupCase):
         for part in (
             self.an_import_reaches_the_reader,
             self.replicas_have_copies_that_a_restore_keeps_apart,
+            self.a_restore_takes_one_volume_and_its_secret,
             self.a_copy_for_staging_has_its_own_volumes,
             self.a_renamed_volume_starts_empty_only_on_request,
             self.joined_groups_move_together,
@@ -61,7 +62,7 @@ class SharingVolumes(BackupCase):
         self.assertIn("terrace.colocate", self.terrace("apps", "scale", "shop", "files=2"))
         self.terrace("apps", "backup", "shop")
         self.upload(2)
-        self.terrace("apps", "restore", "-auto-approve", "-skip-backup", "shop")
+        self.terrace(*OVERWRITE, "shop")
         self.assertEqual((self.listings("shop_files"), self.listings("shop_upload")), ([[], ["1"]], [["1"]]))
         self.services["files"] = with_deploy(self.services["files"], labels={"terrace.colocate": "true"})
         self.deploy_site()
@@ -73,6 +74,32 @@ class SharingVolumes(BackupCase):
             self.terrace(*delete, *wrong, "shop_uploads", expect=1)
         self.terrace(*delete, f"-node={unused['instance']}", "shop_uploads")
         self.assert_serves("1")
+
+    def a_restore_takes_one_volume_and_its_secret(self) -> None:
+        """The service starts only with the password that its volume has."""
+        script = "cd /db; [ -e word ] || cp /run/secrets/word .; cmp word /run/secrets/word && exec httpd -f"
+        db = {"image": "shop:1", "command": ["sh", "-c", script], "volumes": ["db:/db", "other:/other"]}
+        db |= {"secrets": ["word"], "stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr"}}
+        compose = {"services": {"db": db}, "volumes": {"db": {}, "other": {}}, "secrets": {"word": {"external": True}}}
+
+        def in_task(script: str) -> str:
+            ((worker, ids),) = self.containers("safe_db").items()
+            return self.swarm.docker(worker, "exec", ids[0], "sh", "-c", script)
+
+        self.swarm.run("exec", "sh", "-c", "printf old | terrace apps secret set safe word")
+        self.terrace("apps", "deploy", self.write_app("safe", compose))
+        self.terrace("apps", "backup", "safe")
+        in_task("printf new | tee /db/word /other/word")
+        self.swarm.run("exec", "sh", "-c", "printf new | terrace apps secret set safe word")
+        self.assertIn("-secrets", self.terrace("apps", "restore", "safe", expect=1))
+        said = self.terrace("apps", "restore", "-auto-approve", "-secrets", "-volume=safe_db", "safe")
+        self.assertEqual(in_task("cat /db/word /other/word"), "oldnew")
+        undo = re.findall(r'"terrace (apps restore [^"]+)"', " ".join(said.split()))[-1]
+        self.terrace(*undo.split(), "-auto-approve")
+        self.assertEqual(in_task("cat /db/word /run/secrets/word"), "newnew")
+        self.terrace("apps", "remove", "-auto-approve", "safe")
+        for name in "safe_db", "safe_other":
+            self.terrace("apps", "volumes", "delete", "-auto-approve", "-allow-data-loss", name)
 
     def a_copy_for_staging_has_its_own_volumes(self) -> None:
         self.terrace("apps", "backup", "shop")

@@ -54,7 +54,7 @@ variable "ssh_tunnel" {
 }
 
 variable "psql_image" {
-  description = "Image with psql 10 or later, which the swarm's leader runs to manage the applications' databases. null uses public.ecr.aws/docker/library/postgres:17-alpine. Changes a running cluster: with a roll."
+  description = "Image with PostgreSQL's clients, which manage, dump and load the applications' databases. They must be at least version 17, and at least the server's. null uses public.ecr.aws/docker/library/postgres:17-alpine, and for dumps the server's version. Changes a running cluster: with a roll."
   type        = string
   default     = null
 

@@ -52,6 +52,17 @@ Result<const ServiceView*> find_service(const AppReport& app, const std::string&
   return &*found;
 }
 
+std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app) {
+  std::vector<std::string> warnings;
+  const AppReport* deployed = find_app(report, app);
+  if (deployed == nullptr) return warnings;
+  for (const ServiceView& each : deployed->services) {
+    if (each.warnings.contains(warning_code::kImageVolume))
+      warnings.push_back(each.warnings.at(warning_code::kImageVolume));
+  }
+  return warnings;
+}
+
 std::map<std::string, std::string> owners_of_hosts(const AppsReport& report) {
   std::map<std::string, std::string> owners;
   for (const AppReport& app : report.applications) {

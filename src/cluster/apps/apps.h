@@ -31,6 +31,8 @@ Status<> check_cluster_name(const std::string& name);
 // Returns null if the report lacks the application.
 const AppReport* find_app(const AppsReport& report, const std::string& app);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
+// Returns the warnings about files in the images' own volumes, which no deploy or backup keeps.
+std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app);
 // Returns the application of each public host.
 std::map<std::string, std::string> owners_of_hosts(const AppsReport& report);
 Failure<Error> unknown_app(const std::string& app);

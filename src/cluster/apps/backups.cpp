@@ -4,6 +4,7 @@
 #include <array>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text.h"
 #include "cluster/data_requests.h"
@@ -24,8 +25,9 @@ std::string size_text(uint64_t bytes) {
 std::string contents_of(const AppBackup& backup) {
   const std::set<std::string> volumes = backup.volumes();
   std::vector<std::string> parts(volumes.begin(), volumes.end());
-  if (backup.database) parts.emplace_back("the database");
-  return parts.empty() ? "no data" : joined(parts);
+  if (backup.database) parts.emplace_back(kDatabasePart);
+  const std::string saved = parts.empty() ? "no data" : joined(parts);
+  return backup.is_partial() ? fmt::format("{} (partial: without {})", saved, fmt::join(backup.missing, ", ")) : saved;
 }
 
 std::string backup_bucket(const Apps& apps, const std::string& other) {
@@ -83,16 +85,13 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
                             " can be restored only while no other application or global service uses it.");
     }
   }
-  if (const AppReport* deployed = find_app(report, app); deployed != nullptr && kind == DataJobKind::kBackup) {
-    for (const ServiceView& each : deployed->services) {
-      if (each.warnings.contains(warning_code::kImageVolume))
-        apps.reporter.caution(each.warnings.at(warning_code::kImageVolume));
-    }
+  if (kind == DataJobKind::kBackup) {
+    for (const std::string& each : image_volume_warnings(report, app)) apps.reporter.caution(each);
   }
   return request_data_job(apps.cluster, {kind, app});
 }
 
-Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout) {
+Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout, const JobWatcher& watch) {
   const char* continues = "The job continues in the cluster. To see its progress, run \"terrace apps volumes\".";
   const WaitOptions options{.interval = std::chrono::milliseconds(500),
                             .timeout = timeout,
@@ -109,6 +108,7 @@ Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration
     if (job == nullptr) return Poll::kWaiting;
     if (!job->doing.empty() && job->doing != last.doing) apps.reporter.say("  " + job->doing);
     last = *job;
+    if (watch) TRY(watch(last));
     return job->state == DataJobState::kActive ? Poll::kWaiting : Poll::kDone;
   });
   if (!waited.ok()) return Failure{waited.error()};

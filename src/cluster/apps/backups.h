@@ -1,6 +1,7 @@
 // An application's backups: lists them, has the swarm leader take one, and waits for its jobs.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,8 +29,10 @@ Result<AppsReport> data_report(const Apps& apps, bool needs_backups);
 // Returns the ID of the job. `kind` is a backup or a check.
 Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKind kind);
 
+using JobWatcher = std::function<Status<>(const DataJobReport&)>;  // gets each report of a job; may be empty
+
 // Reports each step, and returns the job once it has ended. After kTimeout and kInterrupted it continues in the
 // cluster.
-Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout);
+Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout, const JobWatcher& watch);
 
 }  // namespace terrace::cluster

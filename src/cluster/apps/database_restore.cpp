@@ -4,6 +4,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "aws/timestamp.h"
 #include "base/age.h"
@@ -21,6 +22,7 @@ namespace {
 
 constexpr const char* kRestoredToTag = "RestoredTo";
 constexpr Duration kServerTimeout = std::chrono::hours(4);
+constexpr Duration kBusyServerTimeout = std::chrono::minutes(30);
 constexpr Duration kMaxServerPollInterval = std::chrono::seconds(15);
 
 class ServerRestore {
@@ -41,16 +43,17 @@ class ServerRestore {
       return {};
     }
     const nlohmann::json restored = TRY(describe("db-instance-id", new_name_));
+    const nlohmann::json source = time.empty() ? named : TRY(server_at(time, named));
     if (restored.empty()) {
-      TRY(check_time(named, time));
+      TRY(check_time(source, time));
     } else {
       TRY(check_same_restore(restored, time));
     }
     if (!is_approved) TRY(lock_.confirm(question(time)));
-    if (restored.empty()) TRY(create(named, time));
+    if (restored.empty()) TRY(create(source, time));
     TRY(await_server(new_name_));
-    const int64_t now = whole_seconds(cluster_.aws_time());
-    if (!named.empty()) TRY(rename(named, fmt::format("{}-before-{:%Y%m%d-%H%M%S}", name_, fmt::gmtime(now))));
+
+    if (!named.empty()) TRY(rename(named, retired_name(cluster_.aws_time())));
     return rename(TRY(describe("db-instance-id", new_name_)), name_);
   }
 
@@ -101,6 +104,41 @@ class ServerRestore {
     return list_at(found, "DBInstances").empty() ? nlohmann::json::object() : list_at(found, "DBInstances").front();
   }
 
+  std::string retired_name(Duration time) const {
+    return fmt::format("{}-before-{:%Y%m%d-%H%M%S}", name_, fmt::gmtime(whole_seconds(time)));
+  }
+
+  // Returns the server that was in use at that time: the first one that was retired later, or else the present one.
+  Result<nlohmann::json> server_at(const std::string& time, const nlohmann::json& present) const {
+    const nlohmann::json all =
+        TRY(cluster_.call("Reading the databases",
+                          cluster_.aws().client().call_all("rds", "DescribeDBInstances", nlohmann::json::object())));
+    std::map<std::string, nlohmann::json> retired;
+    for (const nlohmann::json& each : list_at(all, "DBInstances")) {
+      const std::string name = text_at(each, "DBInstanceIdentifier");
+      if (RE2::FullMatch(name, RE2::QuoteMeta(name_) + R"(-before-\d{8}-\d{6})")) retired[name] = each;
+    }
+    const auto first = retired.lower_bound(retired_name(aws::parse_timestamp(time).value()));
+    return first == retired.end() ? present : first->second;
+  }
+
+  // RDS can report a server as available just before it reboots it, or backs it up.
+  Status<> change(const std::string& action, const std::string& operation, const nlohmann::json& params) {
+    WaitOptions options{.max_interval = kMaxServerPollInterval, .timeout = kBusyServerTimeout};
+    return wait_until(cluster_.loop, directory_.reporter, options, [&]() -> Result<Poll> {
+      TRY(lock_.renew());
+      aws::ApiResult done = cluster_.loop.run(cluster_.aws().client().call("rds", operation, params));
+      if (done.ok() || !done.error().code.starts_with("InvalidDBInstanceState")) {
+        TRY(as_step(action, std::move(done)));
+        return Poll::kDone;
+      }
+      options.timed_out = {Error::kTimeout, action + " failed",
+                           done.error().message + "\n\nRun the same command again."};
+      directory_.reporter.progress(action + ": RDS is busy");
+      return Poll::kWaiting;
+    });
+  }
+
   Status<> check_time(const nlohmann::json& server, const std::string& time) const {
     if (server.empty())
       return refuse("RDS has no server " + name_,
@@ -111,6 +149,11 @@ class ServerRestore {
     if (time.empty()) return {};
     const Duration wanted = aws::parse_timestamp(time).value();
     const Duration latest = aws::parse_timestamp(text_at(server, "LatestRestorableTime")).value_or(cluster_.aws_time());
+    if (const Duration created = aws::timestamp_at(server, "InstanceCreateTime"); wanted < created)
+      return refuse(fmt::format("{} can't be restored to {}", name_, time),
+                    fmt::format("The backups of {} begin at {}. If RDS has kept those of a deleted server, restore one "
+                                "by hand, and run \"terrace database adopt\".",
+                                text_at(server, "DBInstanceIdentifier"), rfc3339(created)));
     if (wanted <= latest && latest - wanted <= std::chrono::hours(24 * (days + 1))) return {};
     return refuse(fmt::format("{} can't be restored to {}", name_, time),
                   fmt::format("RDS keeps {} up to {}.", count_text(days, "day"), rfc3339(latest)));
@@ -139,7 +182,7 @@ class ServerRestore {
   }
 
   Status<> create(const nlohmann::json& source, const std::string& time) {
-    nlohmann::json params{{"SourceDBInstanceIdentifier", name_},
+    nlohmann::json params{{"SourceDBInstanceIdentifier", text_at(source, "DBInstanceIdentifier")},
                           {"TargetDBInstanceIdentifier", new_name_},
                           {"DBSubnetGroupName", text_at(object_at(source, "DBSubnetGroup"), "DBSubnetGroupName")},
                           {"DBInstanceClass", text_at(source, "DBInstanceClass")},
@@ -156,8 +199,9 @@ class ServerRestore {
     if (time.empty()) params["UseLatestRestorableTime"] = true;
     if (!time.empty()) params["RestoreTime"] = time;
     TRY(directory_.reporter.check_interrupt());
-    TRY(cluster_.call("Restoring " + name_, "rds", "RestoreDBInstanceToPointInTime", params));
-    directory_.reporter.say(fmt::format("RDS is creating {}.", new_name_));
+    TRY(change("Restoring " + name_, "RestoreDBInstanceToPointInTime", params));
+    directory_.reporter.say(
+        fmt::format("RDS is creating {} from {}.", new_name_, text_at(source, "DBInstanceIdentifier")));
     return {};
   }
 
@@ -169,7 +213,7 @@ class ServerRestore {
     TRY(directory_.reporter.check_interrupt());
     const nlohmann::json params{
         {"DBInstanceIdentifier", from}, {"NewDBInstanceIdentifier", to}, {"ApplyImmediately", true}};
-    TRY(cluster_.call("Renaming " + from, "rds", "ModifyDBInstance", params));
+    TRY(change("Renaming " + from, "ModifyDBInstance", params));
     directory_.reporter.say(fmt::format("{} becomes {}.", from, to));
     return await_server(to);
   }
@@ -178,7 +222,7 @@ class ServerRestore {
   Status<> manage_password() {
     TRY(directory_.reporter.check_interrupt());
     const nlohmann::json params{{"DBInstanceIdentifier", name_}, {"ManageMasterUserPassword", true}};
-    TRY(cluster_.call("Renewing the password of " + name_, "rds", "ModifyDBInstance", params));
+    TRY(change("Renewing the password of " + name_, "ModifyDBInstance", params));
     directory_.reporter.say(fmt::format("The administrator of {} gets a new password in Secrets Manager.", name_));
     return await_server(name_);
   }
@@ -227,7 +271,7 @@ Result<std::string> choose_engine(const Values& values, const std::string& engin
 
 Status<> restore_server(Directory& directory, const std::string& engine, const std::string& time, bool is_approved) {
   const std::optional<Duration> parsed = aws::parse_timestamp(time);
-  const bool has_zone = time.ends_with('Z') || (time.size() > 19 && time.find_first_of("+-", 19) != std::string::npos);
+  const bool has_zone = RE2::PartialMatch(time, R"([Tt ]\d[\d:.,]+ ?([Zz]|GMT|UTC?|[+-][\d:]+)\s*$)");
   if (!time.empty() && (!parsed || !has_zone))
     return refuse(fmt::format("Invalid time \"{}\"", time),
                   "Write it with its time zone, such as 2026-12-24T03:00:00Z.");

@@ -38,7 +38,7 @@ class DeployChecks {
     TRY(check_hosts());
     TRY(check_replicas());
     TRY(check_volumes_of_others());
-    warn_of_image_volumes();
+    for (const std::string& each : image_volume_warnings(report_, app_.name)) warn(each);
     TRY(check_against_running());
     TRY(check_stored_secrets());
     return find_changed_secrets();
@@ -127,37 +127,29 @@ class DeployChecks {
         const std::string what = fmt::format("{} would share {} with {}", user.name, copy.name, copy.app);
         const char* advice = "Give the volume another name. If both are to have the same files, declare it external.";
         if (copy.services.contains(user.name)) return refuse(what, advice);
-        apps_.reporter.caution(app_.package.warnings.emplace_back(what + ". " + advice));
+        warn(what + ". " + advice);
       }
     }
     return {};
   }
 
-  void warn_of_image_volumes() {
-    const AppReport* app = find_app(report_, app_.name);
-    if (app == nullptr) return;
-    for (const ServiceView& each : app->services) {
-      if (each.warnings.contains(warning_code::kImageVolume))
-        apps_.reporter.caution(app_.package.warnings.emplace_back(each.warnings.at(warning_code::kImageVolume)));
-    }
-  }
+  void warn(std::string text) { apps_.reporter.caution(app_.package.warnings.emplace_back(std::move(text))); }
 
   // The warnings of the files don't know the scales.
   Status<> check_replicas() {
     const nlohmann::json& document = app_.package.composition.document;
+    const bool has_old_leader = !report_.time.empty() && !report_.features.contains(feature::kVolumeCopies);
     const node::VolumeUsers written = node::users_in(document, app_.name, {});
     for (node::VolumeUser& user :
          node::users_in(document, app_.name, desired_.is_removed ? Scales() : desired_.scales)) {
-      if (user.is_colocated && !report_.time.empty() && !report_.features.contains(feature::kVolumeCopies))
+      if (user.is_colocated && has_old_leader)
         return agent_too_old(std::string("the label ") + compose::kColocateLabel);
       std::erase_if(user.volumes, std::not_fn(node::is_named_volume));
       if (user.volumes.empty() || user.wanted_nodes() == 1 || node::find_user(written, user.name)->wanted_nodes() > 1)
         continue;
-      apps_.reporter.caution(
-          app_.package.warnings.emplace_back(compose::separate_copies_warning(user.name, user.volumes)));
+      warn(compose::separate_copies_warning(user.name, user.volumes));
     }
-    if (!report_.time.empty() && !report_.features.contains(feature::kVolumeCopies) &&
-        node::groups_of(written).size() < written.size())
+    if (has_old_leader && node::groups_of(written).size() < written.size())
       apps_.reporter.caution(
           "The swarm leader's agent is too old to place services together that share a volume. Run \"terrace roll "
           "etcd\".");

@@ -1,6 +1,7 @@
 #include "cluster/apps/restore.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,34 +12,46 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/secrets.h"
 #include "cluster/data_requests.h"
+#include "cluster/secrets/backup_passwords.h"
 #include "compose/files.h"
 #include "node/apps/data/backup_bucket.h"
 #include "node/apps/data/backup_keys.h"
+#include "node/apps/data/restore_scope.h"
 #include "node/apps/data/restored_copies.h"
 #include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/volumes/copies.h"
-#include "pki/encryption.h"
 
 namespace terrace::cluster {
 
 namespace {
 
-Result<AppBackup> choose_backup(std::vector<AppBackup> backups, const RestoreOptions& options) {
+// Returns the parts that the default backup should have, or none for all.
+std::set<std::string> wanted_parts(const RestoreOptions& options, const AppsReport& report) {
+  if (!options.scope.is_for_lost) return options.scope.only;
+  const AppReport* app = find_app(report, options.app);
+  if (app != nullptr && !app->awaited_volumes.empty()) return app->awaited_volumes;
+  std::set<std::string> lost;
+  for (const VolumeReport& each : report.data.value().volumes) {
+    if (each.app == options.app && each.is_lost) lost.insert(each.name);
+  }
+  return lost;
+}
+
+// Returns the backups that the options may mean. There is at least one.
+Result<std::vector<AppBackup>> named_backups(std::vector<AppBackup> backups, const RestoreOptions& options) {
   const std::string advice = fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
                                          options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
-  // So that a repeated command does not undo the first.
-  std::erase_if(backups, [&](const AppBackup& each) {
-    return options.backup.empty() ? each.kind == BackupKind::kBeforeRestore : !each.id.starts_with(options.backup);
-  });
-  if (backups.empty())
+  std::erase_if(backups, [&](const AppBackup& each) { return !each.id.starts_with(options.backup); });
+  if (backups.empty() || (options.backup.empty() && node::default_backup(backups, {}) == nullptr))
     return refuse(fmt::format("{} has no backup{}{}", options.app, options.backup.empty() ? "" : " ", options.backup),
                   advice);
   if (backups.size() > 1 && !options.backup.empty())
     return refuse(fmt::format("{} backups of {} begin with {}", backups.size(), options.app, options.backup), advice);
-  return backups.back();
+  return backups;
 }
 
 class Restore {
@@ -50,33 +63,43 @@ class Restore {
         target_(options.target()),
         source_(cluster_.aws().client(), backup_bucket(apps, options.from), advised) {}
 
-  Result<std::string> run() {
+  Result<RequestedRestore> run() {
     TRY(checked(node::check_app_name(target_)));
-    backup_ = TRY(choose_backup(TRY(list_backups(apps_, source_.bucket(), options_.app)), options_));
+    const std::vector<AppBackup> backups =
+        TRY(named_backups(TRY(list_backups(apps_, source_.bucket(), options_.app)), options_));
     report_ = TRY(data_report(apps_, true));
-    for (const DataJobReport& job : report_.data.value().jobs) {
-      if (job.app != target_ || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
-      if (job.source != backup_.id)
-        return refuse(fmt::format("{} is being restored from {}", target_, job.source), "Wait until that has ended.");
-      apps_.reporter.say(fmt::format("{} is already being restored from {}.", target_, job.source));
-      return job.id;
-    }
+    TRY(choose_backup(backups));
+    const std::string running = TRY(running_job());
+    RequestedRestore requested{running};
+    if (options_.scope.is_whole() || target_ == options_.app) requested.undo = options_.scope;
+    if (!running.empty() && !options_.takes_secrets) return requested;
     TRY(apps_.read_settings());
     TRY(check_target());
     TRY(find_password());
-    if (deployed() == nullptr || target_ != backup_.app)
-      application_ =
-          TRY(apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_)));
+    TRY(read_application());
     TRY(deployed() == nullptr ? check_application() : read_running_version());
+    TRY(compare_secrets());
+    if (options_.takes_secrets) requested.secrets = other_secrets_;
+    if (!running.empty()) return requested;
     TRY(match_copies());
+    // With -lost, no data is replaced.
+    DataRequest request{.kind = DataJobKind::kRestore,
+                        .app = target_,
+                        .source = backup_,
+                        .skips_backup = options_.skips_backup || options_.scope.is_for_lost,
+                        .copies = copies_,
+                        .scope = options_.scope};
+    node::narrow_restore(request, present_.volumes);
+    copies_ = request.copies.value();
+    if (!options_.scope.is_whole()) requested.undo = overwritten_parts();
+    TRY(check_copies());
     TRY(approve());
     TRY(copy_backup());
     if (is_unsealed_) TRY(import_password());
-    DataRequest request{
-        .kind = DataJobKind::kRestore, .app = target_, .source = backup_, .skips_backup = options_.skips_backup};
-    if (knows_copies()) request.copies = copies_;
+    if (!knows_copies()) request.copies.reset();
     if (deployed() == nullptr) TRY(store_application(request));
-    return request_data_job(cluster_, std::move(request), job_id());
+    requested.job = TRY(request_data_job(cluster_, std::move(request), job_id()));
+    return requested;
   }
 
  private:
@@ -88,6 +111,45 @@ class Restore {
 
   bool knows_copies() const { return report_.features.contains(feature::kVolumeCopies); }
 
+  bool loads_database() const {
+    return backup_.database && (options_.scope.is_whole() || options_.scope.only.contains(kDatabasePart));
+  }
+
+  Status<> choose_backup(const std::vector<AppBackup>& backups) {
+    if ((!options_.scope.is_whole() || options_.takes_secrets) && !knows_copies())
+      return agent_too_old("-volume, -database, -lost and -secrets");
+    backup_ =
+        options_.backup.empty() ? *node::default_backup(backups, wanted_parts(options_, report_)) : backups.front();
+    for (const std::string& part : options_.scope.only) {
+      if (!node::parts_of(backup_).contains(part))
+        return refuse(fmt::format("The backup {} does not have {}", backup_.id, part),
+                      "It has " + contents_of(backup_) + ".");
+    }
+    apps_.reporter.say(fmt::format("The backup {} of {} was taken {} ago, from version {}. It has {} ({}).", backup_.id,
+                                   backup_.app, age_text(backup_.time, whole_seconds(cluster_.aws_time())),
+                                   backup_.version, contents_of(backup_), size_text(backup_.bytes())));
+    const AppBackup& newest = *std::ranges::max_element(
+        backups, {}, [](const AppBackup& each) { return std::pair(each.is_partial(), each.time); });
+    if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
+      apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
+    for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
+    return {};
+  }
+
+  // Returns the ID of the job that does the same restore, or an empty string.
+  Result<std::string> running_job() const {
+    for (const DataJobReport& job : report_.data.value().jobs) {
+      if (job.app != target_ || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
+      if (job.source != backup_.id || job.scope != options_.scope)
+        return refuse(
+            fmt::format("{} is being restored from {}{}", target_, job.source, node::scope_options(job.scope)),
+            "Wait until that has ended.");
+      apps_.reporter.say(fmt::format("{} is already being restored from {}.", target_, job.source));
+      return job.id;
+    }
+    return std::string();
+  }
+
   // A command that is repeated before the leader has reported its job gets the same ID, and so no second restore.
   std::string job_id() const {
     std::string previous;
@@ -96,12 +158,14 @@ class Restore {
     }
     // The leader forgets a job after two hours, and its ID must not come again.
     const auto hour = std::chrono::floor<std::chrono::hours>(cluster_.aws_time()).count();
-    return short_hash(fmt::format("{} {} {} {}", target_, backup_.id, previous, hour)).substr(0, 8);
+    return short_hash(
+               fmt::format("{} {} {} {}{}", target_, backup_.id, previous, hour, node::scope_options(options_.scope)))
+        .substr(0, 8);
   }
 
   Status<> check_target() const {
     const ListedApp* listed = apps_.listed(target_);
-    if (!backup_.database || (listed != nullptr && listed->database)) return {};
+    if (!loads_database() || (listed != nullptr && listed->database)) return {};
     return refuse(
         target_ + " has no database",
         fmt::format("The backup has one. Give {} \"database = true\" under applications in cluster.tfvars, and "
@@ -138,11 +202,7 @@ class Restore {
                     fmt::format("The cluster {} had no root CA. Only its parameter {} opens the backup.",
                                 backup_.cluster, node::backup_key_parameter(backup_.cluster)));
     const pki::PrivateKey root = TRY(open_root_key());
-    for (const std::string& key : keys) {
-      const std::optional<StoredObject> sealed =
-          TRY(apps_.run("Reading " + key, source_.get(key, kSealedPassword.max_bytes)));
-      const Result<std::string, std::string> opened = pki::unseal(sealed.value_or(StoredObject()).body, root);
-      if (!opened.ok()) continue;
+    if (const auto opened = TRY(unseal_password(cluster_, source_, backup_.app, backup_.key, root))) {
       password_ = *opened;
       is_unsealed_ = true;
       return {};
@@ -155,6 +215,36 @@ class Restore {
   Status<> import_password() const {
     const std::string name = node::imported_password_parameter(cluster_.values.name, backup_.app, backup_.key);
     TRY(apps_.write_parameter(name, password_, "Password of restored backups", false));
+    return {};
+  }
+
+  Status<> read_application() {
+    Result<BackedUpApp> read =
+        apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_));
+    if (!read.ok() && deployed() != nullptr && target_ == backup_.app && !options_.takes_secrets) {
+      apps_.reporter.caution("It is unknown whether the backup has other secrets. " + sentences_of(read.error()));
+      return {};
+    }
+    application_ = TRY(std::move(read));
+    const ListedApp* listed = apps_.listed(target_);
+    if (listed != nullptr && listed->database) application_.secrets.erase(node::kDatabaseSecret);
+    return {};
+  }
+
+  // Finds the backup's secrets that the restored application would have with other values.
+  Status<> compare_secrets() {
+    for (const auto& [name, secret] : composition_.secrets) {
+      const std::string& key = secret.parameter;
+      if (!application_.secrets.contains(key)) continue;
+      const std::optional<node::SecretValue> present = TRY(
+          apps_.run("Reading the secret " + key,
+                    node::read_secret(cluster_.aws().client(), apps_.parameter_of(target_, key), held_secrets_[key])));
+      // After a value was rejected, the tasks have an earlier one.
+      const bool is_unknown =
+          deployed() != nullptr && (!present || std::ranges::count(deployed()->rejected_secrets, key) > 0);
+      if (is_unknown || (present && present->value != application_.secrets.at(key)))
+        other_secrets_[key] = application_.secrets.at(key);
+    }
     return {};
   }
 
@@ -184,14 +274,12 @@ class Restore {
 
   Status<> approve() {
     Reporter& reporter = apps_.reporter;
-    reporter.say(fmt::format("The backup {} of {} was taken {} ago, from version {}. It has {} ({}).", backup_.id,
-                             backup_.app, age_text(backup_.time, whole_seconds(cluster_.aws_time())), backup_.version,
-                             contents_of(backup_), size_text(backup_.bytes())));
     std::vector<std::string> replaced;
     replaced.reserve(copies_.size() + 1);
     for (const RestoredCopy& each : copies_) replaced.push_back(replaced_text(each));
-    show_what_stays();
-    if (backup_.database) replaced.push_back("the database " + target_);
+    if (loads_database()) replaced.push_back("the database " + target_);
+    TRY(check_scope());
+    if (options_.scope.is_whole()) show_what_stays();
     if (deployed() == nullptr) {
       reporter.say(fmt::format(
           "{} is not deployed. It gets that version with its schedules, and those of its secrets that it lacks.",
@@ -200,24 +288,62 @@ class Restore {
       return refuse("The backup has no data that " + target_ + " uses",
                     "To deploy an earlier version, run \"terrace apps rollback\".");
     } else {
-      reporter.say(fmt::format(
-          "{} keeps version {} and its secrets. It is stopped during the restore, and then runs its migrations.",
-          target_, deployed()->version));
+      reporter.say(fmt::format("{} keeps version {}. It is stopped during the restore, and then runs its migrations.",
+                               target_, deployed()->version));
     }
-    if (!replaced.empty())
-      reporter.say(
-          fmt::format("This replaces:\n  {}\n{}", joined(replaced, "\n  "),
-                      options_.skips_backup ? "The present data is lost." : "The present data is backed up first."));
+    if (!replaced.empty()) reporter.say("This restores:\n  " + joined(replaced, "\n  "));
+    const bool overwrites = overwritten_parts().has_value();
+    if (overwrites)
+      reporter.say(options_.skips_backup ? "Their present data is lost." : "Their present data is backed up first.");
+    if (!options_.scope.is_whole()) reporter.say("All other data stays as it is, and may be newer.");
+    show_secrets();
     if (!options_.is_approved)
-      TRY(reporter.confirm({"Restore", fmt::format("Do you really want to restore {}?", target_), "",
-                            options_.skips_backup ? cluster_.values.name : ""}));
+      return reporter.confirm({"Restore", fmt::format("Do you really want to restore {}?", target_), "",
+                               options_.skips_backup ? cluster_.values.name : ""});
+    if (!overwrites || !options_.skips_backup || options_.allows_data_loss || !cluster_.values.flag("protect_data"))
+      return {};
+    return refuse("This restore deletes data, which needs -allow-data-loss",
+                  fmt::format("The cluster {} has protect_data = true. Nothing was changed. Leave out -skip-backup, or "
+                              "add -allow-data-loss.",
+                              cluster_.values.name));
+  }
+
+  // Returns the present data that the restore replaces, if there is any.
+  std::optional<RestoreScope> overwritten_parts() const {
+    RestoreScope scope;
+    if (loads_database()) scope.only.insert(kDatabasePart);
+    for (const VolumeReport& each : present_.volumes) {
+      if (each.app == target_ && !each.is_lost && std::ranges::count(copies_, each.id, &RestoredCopy::id) > 0)
+        scope.only.insert(each.name);
+    }
+    return scope.only.empty() ? std::nullopt : std::optional(scope);
+  }
+
+  Status<> check_scope() const {
+    if (options_.scope.is_for_lost && copies_.empty())
+      return refuse(fmt::format("{} has lost no volume of this backup", target_),
+                    "To list the volumes, run \"terrace apps volumes\".");
+    for (const std::string& part : options_.scope.only) {
+      if (part != kDatabasePart && std::ranges::count(copies_, part, &RestoredCopy::source) == 0)
+        return refuse(fmt::format("No service of {} mounts {}", target_, part), "First deploy a version that does.");
+    }
     return {};
+  }
+
+  void show_secrets() const {
+    if (other_secrets_.empty()) return;
+    const std::string keys = fmt::format("{}", fmt::join(std::views::keys(other_secrets_), ", "));
+    if (options_.takes_secrets) return apps_.reporter.say("These secrets get the backup's values: " + keys + ".");
+    apps_.reporter.caution("These secrets differ from the backup's: " + keys +
+                           ". The restored data may need the backup's, such as a database's password. To restore them, "
+                           "too, add -secrets.");
   }
 
   Status<> read_running_version() {
     const std::optional<node::StoredVersion> stored = TRY(apps_.read_version(target_, deployed()->version));
     if (!stored)
       return Failure{action_failed("Reading version " + deployed()->version, "it is missing or damaged in the bucket")};
+    held_secrets_ = stored->version.secrets;
     composition_ = TRY(checked(node::read_composition(target_, stored->version.files, apps_.variables(target_))));
     return {};
   }
@@ -239,6 +365,10 @@ class Restore {
           TRY(node::names_in_copy(backup_.app, source.document, target_, composition_.document, deployed() != nullptr));
     }
     copies_ = TRY(node::match_copies(backup_, present_));
+    return {};
+  }
+
+  Status<> check_copies() const {
     for (const RestoredCopy& copy : copies_) {
       const bool is_plain =
           options_.node.empty() && copy.name == node::renamed_volume(copy.source, backup_.app, target_);
@@ -258,7 +388,7 @@ class Restore {
       if (copy.is_new || each.app != target_ || each.id != copy.id) continue;
       text = fmt::format("{} {} {}{}", copy.name, each.is_lost ? "that was on" : "on", each.instance,
                          each.bytes ? " (" + size_text(*each.bytes) + ")" : "");
-      if (!each.services.empty()) text += fmt::format(", for {}", fmt::join(each.services, " and "));
+      if (!each.services.empty()) text += fmt::format(", for {}", fmt::join(each.services, ", "));
     }
     if (node::copies_in(backup_, copy.source).size() == 1) return text;
     return text + ", by the copy from " +
@@ -315,8 +445,6 @@ class Restore {
 
   Status<> store_application(DataRequest& request) {
     AppVersion& version = application_.version;
-    const ListedApp* listed = apps_.listed(target_);
-    if (listed != nullptr && listed->database) application_.secrets.erase(node::kDatabaseSecret);
     for (const auto& [key, value] : application_.secrets) {
       const std::string parameter = apps_.parameter_of(target_, key);
       const std::optional<node::SecretValue> present = TRY(apps_.read_parameter(parameter));
@@ -343,16 +471,33 @@ class Restore {
   AppsReport report_;
   std::string password_;
   bool is_unsealed_ = false;
-  BackedUpApp application_;        // only for another application, or one that is not deployed
-  node::Composition composition_;  // that it runs afterwards
+  BackedUpApp application_;
+  SecretVersions held_secrets_;                       // by the running version
+  std::map<std::string, std::string> other_secrets_;  // the backup's values that differ, by key
+  node::Composition composition_;                     // that it runs afterwards
   node::RestoreTarget present_;
   std::vector<RestoredCopy> copies_;
 };
 
 }  // namespace
 
-Result<std::string> request_restore(Apps& apps, const RestoreOptions& options) {
+Result<RequestedRestore> request_restore(Apps& apps, const RestoreOptions& options) {
   return Restore(apps, options).run();
+}
+
+Status<> set_restored_secrets(Apps& apps, const DataJobReport& job, RequestedRestore& restore) {
+  if (job.state == DataJobState::kActive ? !job.is_starting : !job.has_replaced) return {};
+  for (const auto& [key, value] : std::exchange(restore.secrets, {})) {
+    Result<std::optional<AppRequest>> set = set_secret(apps, job.app, key, value);
+    // The swarm leader writes its own request at this time, once.
+    if (!set.ok() && set.error().code == Error::kRefused) set = set_secret(apps, job.app, key, value);
+    if (!set.ok())
+      return fail_with(Error::kOther, "The data is restored, but not the secret " + key,
+                       sentences_of(set.error()) + " Run the same command again.");
+    if (*set) restore.deploy = *set;
+    apps.reporter.say("  Restored the secret " + key);
+  }
+  return {};
 }
 
 }  // namespace terrace::cluster

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 
-#include "cluster/apps/apps.h"
+#include "cluster/apps/deploy.h"
 
 namespace terrace::cluster {
 
@@ -15,14 +17,27 @@ struct RestoreOptions {
   std::string from = {};    // another cluster's bucket
   std::string node = {};    // whose copy counts, of a volume with several in the backup
   std::string certs = "certs";
+  RestoreScope scope = {};
+  bool takes_secrets = false;
   bool skips_backup = false;
   bool is_approved = false;
+  bool allows_data_loss = false;
   std::function<Result<std::string>()> ask_passphrase = {};
 
   const std::string& target() const { return into.empty() ? app : into; }
 };
 
-// Returns the ID of the job. If the same restore is going on, that is its ID.
-Result<std::string> request_restore(Apps& apps, const RestoreOptions& options);
+struct RequestedRestore {
+  std::string job;
+  std::map<std::string, std::string> secrets = {};  // the backup's values that are still to be set, by key
+  std::optional<AppRequest> deploy = {};            // of the last one that was set
+  std::optional<RestoreScope> undo = {};            // the part of the job's own backup that it has replaced
+};
+
+// If the same restore is going on, returns its job.
+Result<RequestedRestore> request_restore(Apps& apps, const RestoreOptions& options);
+
+// Sets the backup's secrets once the job has replaced the data. Until then, the present data needs the present ones.
+Status<> set_restored_secrets(Apps& apps, const DataJobReport& job, RequestedRestore& restore);
 
 }  // namespace terrace::cluster

@@ -118,7 +118,7 @@ Result<std::string> request_move(Apps& apps, const std::string& volume, const st
     return refuse(fmt::format("{} is on {} already", volume, target), "Nothing was changed.");
   if (!copy.is_movable)
     return refuse(fmt::format("{} can't move from {}", volume, copy.instance),
-                  copy.is_lost         ? fmt::format("It is lost. Run \"terrace apps restore {}\".", copy.app)
+                  copy.is_lost         ? fmt::format("It is lost. Run \"terrace apps restore {} -lost\".", copy.app)
                   : !copy.is_supported ? "Only the named volumes that terrace has placed can move."
                                        : "Its node is not ready, or another application or a global service uses a "
                                          "volume of its services. Run \"terrace apps volumes\".");

@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "cluster/data_requests.h"
+#include "cluster/edits/backup_changes.h"
 #include "cluster/edits/name_changes.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/running_versions.h"
@@ -111,6 +112,7 @@ Result<Losses> find_losses(Directory& directory, const Effects& effects) {
   Losses losses{.objects = data_losses(effects.plans), .vanished = vanished_holders(effects.plans)};
   losses.names = TRY(review_new_names(directory, effects.plans));
   losses.names.append(deleted_names_warnings(effects.plans));
+  losses.names.append(backup_warnings(effects.plans));
   std::vector<Node> nodes = effects.terminated;
   TRY(add_shrinking_groups(directory, effects, losses, nodes));
   std::erase_if(nodes, [](const Node& node) { return node.role == "etcd"; });  // they run no tasks
@@ -173,13 +175,10 @@ Result<Losses> review_losses(Directory& directory, const Effects& effects, Conse
 Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances) {
   Result<NodeVolumes> volumes = co_await read_latest_volumes(store);
   if (!volumes.ok()) co_return Failure{volumes.error()};
-  // In a roll, a volume that was deleted with one old node starts empty on the next.
-  std::set<std::string> given_up;
-  for (const auto& [instance, names] : approved.volumes) given_up.insert(names.begin(), names.end());
   NodeVolumes unlisted;
   for (const std::string& instance : instances) {
     for (const std::string& name : (*volumes)[instance]) {
-      const bool is_successor = given_up.contains(name) && !lists(approved.moved, instance, name);
+      const bool is_successor = approved.restarted.contains(name) && !lists(approved.moved, instance, name);
       if (!is_successor && !lists(approved.volumes, instance, name)) unlisted[instance].insert(name);
     }
   }

@@ -18,7 +18,7 @@ inline bool lists(const NodeVolumes& volumes, const std::string& instance, const
   return volumes.contains(instance) && volumes.at(instance).contains(name);
 }
 
-// Returns those of `moved` whose application's last move has failed.
+// Returns those of `moved` whose application has failed in its last move from their node.
 NodeVolumes failed_moves(const NodeVolumes& moved, const std::optional<AppsReport>& report);
 
 // Takes those out of `volumes` that can move to another node, and returns them.

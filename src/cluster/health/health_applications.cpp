@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
+#include "base/text.h"
 
 namespace terrace::cluster {
 
@@ -185,6 +186,15 @@ void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::
     if (each.app.empty()) problem.command = "terrace plan backups";
     problems.push_back(std::move(problem));
   }
+  for (const auto& [name, warnings] : data.backup_warnings)
+    problems.push_back({Level::kNotice,
+                        HealthArea::kApplications,
+                        "backup_limited",
+                        fmt::format("The last backup of {} has a warning", name),
+                        joined(warnings, " "),
+                        "terrace apps backup " + name,
+                        {},
+                        name});
   std::set<std::string> bare;
   std::string app;  // the first that a backup would help
   for (const VolumeReport& volume : data.volumes) {

@@ -177,7 +177,8 @@ class Roll {
         wants_backups(cluster_.values)
             ? "A task whose volume has a backup then waits for a restore, and others start empty."
             : "The tasks then start with empty volumes. To move them instead, set backups in cluster.tfvars.";
-    reporter_.say(fmt::format("This roll deletes data. {}\n{}", after, loss_list({.volumes = volumes})));
+    const char* again = outdated.size() > 1 ? " A task that goes to another old node loses its volume again." : "";
+    reporter_.say(fmt::format("This roll deletes data. {}{}\n{}", after, again, loss_list({.volumes = volumes})));
   }
 
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
@@ -250,6 +251,7 @@ class Roll {
   Status<> terminate(const std::string& id, bool is_extra) {
     if (role_ != "etcd") TRY(check_termination(cluster_, losses_, {id}));
     TRY(effects_.terminate(id, is_extra));
+    if (losses_.volumes.contains(id)) losses_.restarted.merge(std::set(losses_.volumes.at(id)));
     view_.asked.push_back(id);
     if (is_extra) --view_.group.desired;
     return {};

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/edits/backup_changes.h"
 #include "cluster/edits/name_changes.h"
 #include "cluster/edits/refusals.h"
 #include "cluster/edits/uses.h"
@@ -118,6 +119,7 @@ Diagnostics refuse_order(const StackOrders& orders, const std::string& stack) {
 Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const std::vector<std::string>& selected) {
   Diagnostics diagnostics = check_networks(plans);
   diagnostics.append(refuse_renamed_database(plans));
+  diagnostics.append(refuse_backup_region(directory, plans));
   diagnostics.append(refuse_storage_change(directory.stacks(), plans));
   diagnostics.append(node_config::check_plans(directory.files, directory.stacks(), plans));
   if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(directory, plans));

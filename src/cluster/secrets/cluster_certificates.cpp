@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 #include "aws/objects.h"
 #include "base/age.h"
+#include "cluster/data_requests.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
+#include "cluster/secrets/backup_passwords.h"
+#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -84,14 +87,41 @@ Status<> ClusterCertificates::record(const CertificateFiles& stored) const {
   return on_disk("Cannot write to certs/", write_certificate_base(directory_.files, stored));
 }
 
+Status<> ClusterCertificates::keep_replaced_files() const {
+  const std::string backup = fmt::format("{}/replaced-{}", kCertificateFolder, directory_.random.uuid().substr(0, 8));
+  TRY(write_files(backup, local_.files));
+  directory_.reporter.say(fmt::format("Copied the previous files to {}/", backup));
+  return {};
+}
+
+// Returns those that the present passphrase opens.
+Result<std::vector<pki::PrivateKey>> ClusterCertificates::replaced_root_keys() {
+  std::vector<pki::PrivateKey> keys;
+  const std::vector<DirectoryEntry> entries =
+      TRY(on_disk("Cannot read certs/", directory_.files.list(kCertificateFolder)));
+  for (const DirectoryEntry& each : entries) {
+    const auto pem = directory_.files.read(fmt::format("{}/{}/{}-key.pem", kCertificateFolder, each.name, kRootCa));
+    if (!pem.ok()) continue;
+    if (passphrase_.empty()) TRY(get_passphrase());
+    if (auto key = pki::read_key(*pem, passphrase_); key.ok()) keys.push_back(std::move(*key));
+  }
+  return keys;
+}
+
+Status<> ClusterCertificates::reseal_backups() {
+  const std::optional<pki::Certificate>& root = certificates_->report(kRootCa).certificate;
+  const Status<> sealed =
+      root ? reseal_passwords(directory_, *root, [this] { return replaced_root_keys(); }) : Status<>();
+  if (sealed.ok()) return {};
+  return fail_with(
+      Error::kOther, "certs/ may not open the backups yet",
+      sentences_of(sealed.error()) + " The certificates are in place. To finish, run \"terrace certs create\".");
+}
+
 Status<> ClusterCertificates::download() {
   const CertificateFiles files =
       TRY(cluster().call("Downloading the certificates", download_certificates(directory_.aws(), bucket(), *stored_)));
-  if (local_copy() != LocalCopy::kMissing && local_copy() != LocalCopy::kSame) {
-    const std::string backup = fmt::format("{}/replaced-{}", kCertificateFolder, directory_.random.uuid().substr(0, 8));
-    TRY(write_files(backup, local_.files));
-    directory_.reporter.say(fmt::format("Copied the previous files to {}/", backup));
-  }
+  if (local_copy() != LocalCopy::kMissing && local_copy() != LocalCopy::kSame) TRY(keep_replaced_files());
   TRY(write_files(kCertificateFolder, files));
   TRY(record(files));
   directory_.reporter.say(
@@ -169,10 +199,13 @@ Status<> ClusterCertificates::publish() {
 }
 
 // Makes everything that is due, and publishes the etcd CA where that changed.
-Result<bool> ClusterCertificates::bring_up() {
+Result<bool> ClusterCertificates::bring_up(bool replaces_root) {
   TRY(may_publish());
   const bool has_work = certificates_->is_due();
   if (has_work || published() != Published::kSame) TRY(get_passphrase());
+  // Until all passwords are sealed again, the backups need the old key.
+  const bool endangers_backups = replaces_root && has_backups(directory_).value_or(true);
+  if (endangers_backups) TRY(keep_replaced_files());
   // What an interrupted run has not published goes first: after two new keys nothing would tell that it is ours.
   if (published() == Published::kOlder) {
     TRY(store());
@@ -188,6 +221,11 @@ Result<bool> ClusterCertificates::bring_up() {
   }
   TRY(store());
   if (published() != Published::kSame) TRY(publish());
+  if (!endangers_backups && !directory_.was_created(kBackupsStack)) return has_work;
+  // The backups' region may be down, which must not fail a renewal that keeps the root.
+  const Status<> sealed = reseal_backups();
+  if (endangers_backups) TRY(sealed);
+  if (!sealed.ok()) directory_.reporter.warn(sealed.error().message, sealed.error().detail);
   return has_work;
 }
 
@@ -227,7 +265,7 @@ Result<bool> ClusterCertificates::renew(const std::vector<std::string>& names, R
                   "Give the name of one certificate. Keys are changed one at a time, because the nodes must "
                   "receive each new CA key first.");
   if (names.empty()) certificates_->renew_expiring();
-  return bring_up();
+  return bring_up(how == Renewal::kNewKey && names.front() == kRootCa);
 }
 
 bool ClusterCertificates::needs_care() const {
@@ -239,7 +277,7 @@ bool ClusterCertificates::needs_care() const {
   return published() != Published::kSame || is_outdated(local_copy());
 }
 
-Status<> ClusterCertificates::remove(bool is_approved) {
+Status<> ClusterCertificates::remove(Consent consent) {
   TRY(begin_change("certs delete"));
   std::vector<std::string> files;
   for (const CertificateReport& report : certificates_->reports()) {
@@ -256,13 +294,23 @@ Status<> ClusterCertificates::remove(bool is_approved) {
     directory_.reporter.say("This cluster has no certificates.");
     return {};
   }
-  const Question question{
+  Question question{
       "Deletion", "Do you really want to delete the cluster's certificates?",
       fmt::format("This deletes {} in certs/, including the CA keys, their copy in the config bucket, and the SSM "
                   "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
                   "etcd is unavailable during the switch.",
                   count_text(std::ssize(files), "file"), parameter())};
-  if (!is_approved) TRY(lock_->confirm(question));
+  const bool may_lose = consent.auto_approve && consent.allow_data_loss;
+  if (!may_lose && TRY(has_backups(directory_))) {
+    const std::string need = fmt::format(
+        "The root CA's key opens the backups in {}. Without it, only the parameter {} does, if that still exists.",
+        directory_.bucket("backups"), node::backup_key_parameter(directory_.values().name));
+    if (consent.auto_approve && directory_.values().flag("protect_data"))
+      return refuse("Deleting a key of the backups needs -allow-data-loss", need + " Nothing was changed.");
+    directory_.reporter.caution(need);
+    question.cluster_name = directory_.values().name;
+  }
+  if (!consent.auto_approve) TRY(lock_->confirm(question));
   TRY(cluster().call("Deleting the published etcd CA", remove_parameter(directory_.aws(), parameter())));
   for (const std::string& key : objects)
     TRY(cluster().call("Deleting the stored certificates", aws::remove_object(directory_.aws(), bucket(), key)));

@@ -10,6 +10,7 @@
 #include <vector>
 #include "cluster/cluster_directory.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/secrets/stored_certificates.h"
 
@@ -31,7 +32,7 @@ class ClusterCertificates {
   Result<bool> create();
   Result<bool> renew(const std::vector<std::string>& names, Renewal how);
   Status<> fetch();
-  Status<> remove(bool is_approved);
+  Status<> remove(Consent consent);
 
   // What the last operation has found.
   const Certificates& certificates() const { return *certificates_; }
@@ -58,7 +59,10 @@ class ClusterCertificates {
   Status<> may_publish() const;
   Status<> get_passphrase();
   Status<> publish();
-  Result<bool> bring_up();
+  Status<> keep_replaced_files() const;
+  Result<std::vector<pki::PrivateKey>> replaced_root_keys();
+  Status<> reseal_backups();
+  Result<bool> bring_up(bool replaces_root = false);
 
   Directory& directory_;
   AskPassphrase ask_;

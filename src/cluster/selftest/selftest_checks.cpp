@@ -515,7 +515,8 @@ CheckResult SelftestChecks::task_backup() {
   if (!was_created("rds")) return {CheckResult::Outcome::kLeftOut, "The stack rds was not created"};
   const std::string timeout = fmt::format("-timeout={}s", whole_seconds(timeout_));
   if (auto failure = succeeds({"apps", "backup", timeout, kListedSelftestApp})) return *failure;
-  if (auto failure = succeeds({"apps", "restore", timeout, "-auto-approve", "-skip-backup", kListedSelftestApp}))
+  if (auto failure = succeeds(
+          {"apps", "restore", timeout, "-auto-approve", "-skip-backup", "-allow-data-loss", kListedSelftestApp}))
     return *failure;
   return passed("restic saved a dump of that database in the backup bucket, and a restore loaded it");
 }

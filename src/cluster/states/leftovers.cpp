@@ -66,7 +66,8 @@ Task<Result<std::vector<std::string>, aws::ApiError>> find_leftovers(aws::Backen
   co_return found;
 }
 
-Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, const Values& values) {
+Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, const Values& values,
+                                                        bool keeps_backups) {
   const std::string& cluster = values.name;
   const std::string aws_options =
       "--region " + values.region + (values.profile.empty() ? "" : " --profile " + shell_word(values.profile));
@@ -79,18 +80,24 @@ Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, c
   Json filter = parameters_of(cluster);
   const aws::ApiResult parameters = co_await backend.client().call_all("ssm", "DescribeParameters", std::move(filter));
   if (!parameters) co_return Failure<aws::ApiError>{parameters.error()};
-  std::string commands;
+  std::string commands, keys;
   for (const Json& each : list_at(*parameters, "Parameters")) {
     const std::string name = text_at(each, "Name");
-    if (name == etcd_ca_parameter(cluster))
-      text += fmt::format("  the etcd CA in the Parameter Store, {}. To delete it:\n    terrace certs delete\n", name);
-    else if (name == node::backup_key_parameter(cluster))
-      text += fmt::format(
-          "  the key of the backups in the Parameter Store. To delete it:\n    aws ssm delete-parameter {} --name {}\n",
-          aws_options, name);
-    else
-      commands += fmt::format("    aws ssm delete-parameter {} --name {}\n", aws_options, name);
+    const std::string deletion = fmt::format("    aws ssm delete-parameter {} --name {}\n", aws_options, name);
+    if (name == etcd_ca_parameter(cluster)) {
+      text += fmt::format("  the etcd CA in the Parameter Store, {}. To delete it:\n{}", name,
+                          keeps_backups ? deletion : "    terrace certs delete\n");
+    } else if (name.starts_with(directory_of(node::backup_key_parameter(cluster)) + "/")) {
+      keys += keeps_backups ? fmt::format("    the parameter {}\n", name) : deletion;
+    } else {
+      commands += deletion;
+    }
   }
+  if (keeps_backups)
+    text += "  the keys of the backups. Keep them for as long as the backups:\n" + keys +
+            "    certs/ with its passphrase, if the cluster has it\n";
+  if (!keeps_backups && !keys.empty())
+    text += "  the key of the backups in the Parameter Store. To delete it:\n" + keys;
   if (!commands.empty()) text += "  the applications' secrets in the Parameter Store. To delete them:\n" + commands;
   co_return text;
 }

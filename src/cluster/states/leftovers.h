@@ -13,7 +13,8 @@ namespace terrace::cluster {
 Task<Result<std::vector<std::string>, aws::ApiError>> find_leftovers(aws::Backend& backend, std::string cluster);
 
 // Lists what commands have created for the cluster outside of its stacks, each with the command that deletes it.
-// Returns an empty string if there is nothing.
-Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, const Values& values);
+// Returns an empty string if there is nothing. With `keeps_backups`, it says to keep their keys.
+Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, const Values& values,
+                                                        bool keeps_backups);
 
 }  // namespace terrace::cluster

@@ -1,6 +1,9 @@
 #include "node/database/postgres.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "aws/to_error.h"
 #include "base/json_fields.h"
@@ -11,6 +14,7 @@ namespace terrace::node {
 namespace {
 
 constexpr const char* kPsqlContainer = "terrace-psql";
+constexpr int kFirstDumpVersion = 17;  // terrace 0.2 dumped every server with it, and no older client reads that
 constexpr size_t kMaxRootsBytes = size_t{128} << 10;
 constexpr Duration kPsqlTimeout = std::chrono::minutes(5);  // includes a pull
 
@@ -36,7 +40,33 @@ std::string roots_url(const aws::ClientConfig& config) {
   return fmt::format("https://{0}/{1}/{1}-bundle.pem", host, region);
 }
 
+// Returns an empty object if there is no such server.
+Task<Result<nlohmann::json>> describe_server(aws::Client& client, std::string name) {
+  nlohmann::json params{{"DBInstanceIdentifier", name}};
+  const aws::ApiResult found = co_await client.call("rds", "DescribeDBInstances", std::move(params));
+  if (!found.ok() && !found.error().code.starts_with("DBInstanceNotFound"))
+    co_return Failure{aws::to_error(found.error())};
+  if (!found.ok() || list_at(*found, "DBInstances").empty()) co_return nlohmann::json::object();
+  co_return list_at(*found, "DBInstances").front();
+}
+
 }  // namespace
+
+std::string postgres_image(int server_version, bool dumps) {
+  return fmt::format("public.ecr.aws/docker/library/postgres:{}-alpine",
+                     dumps ? server_version : std::max(server_version, kFirstDumpVersion));
+}
+
+Task<Result<std::optional<int>>> find_postgres_version(aws::Client& client, std::string cluster, std::string host) {
+  const std::string name = cluster + "-postgres";
+  const Result<nlohmann::json> server = co_await describe_server(client, name);
+  if (!server.ok()) co_return Failure{server.error()};
+  if (text_at(object_at(*server, "Endpoint"), "Address") != host) co_return std::optional<int>();
+  int major = 0;
+  if (!RE2::PartialMatch(text_at(*server, "EngineVersion"), R"(^(\d+))", &major))
+    co_return Failure{"RDS does not tell the version of " + name};
+  co_return std::optional(major);
+}
 
 Task<Result<std::string>> download_roots(Network& network, aws::Client& client) {
   HttpRequest request;
@@ -53,24 +83,17 @@ Task<Result<std::string>> download_roots(Network& network, aws::Client& client) 
 
 Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster) {
   const std::string name = cluster + "-postgres";
-  std::string service = "rds";
-  std::string operation = "DescribeDBInstances";
-  nlohmann::json params{{"DBInstanceIdentifier", name}};
-  const aws::ApiResult found = co_await client.call(service, operation, std::move(params));
-  if (!found.ok() && !found.error().code.starts_with("DBInstanceNotFound"))
-    co_return Failure{aws::to_error(found.error())};
-  if (!found.ok() || list_at(*found, "DBInstances").empty())
-    co_return Failure{fmt::format("RDS has no instance {}. Run \"terrace up rds\"", name)};
-  const nlohmann::json& instance = list_at(*found, "DBInstances").front();
+  const Result<nlohmann::json> found = co_await describe_server(client, name);
+  if (!found.ok()) co_return Failure{found.error()};
+  if (found->empty()) co_return Failure{fmt::format("RDS has no instance {}. Run \"terrace up rds\"", name)};
+  const nlohmann::json& instance = *found;
   const nlohmann::json& endpoint = object_at(instance, "Endpoint");
   if (endpoint.empty()) co_return Failure{fmt::format("the RDS instance {} has no address yet", name)};
   const std::string arn = text_at(object_at(instance, "MasterUserSecret"), "SecretArn");
   if (arn.empty()) co_return Failure{fmt::format("Secrets Manager does not have the password of {}", name)};
 
-  service = "secretsmanager";
-  operation = "GetSecretValue";
-  params = {{"SecretId", arn}};
-  const aws::ApiResult secret = co_await client.call(service, operation, std::move(params));
+  nlohmann::json params{{"SecretId", arn}};
+  const aws::ApiResult secret = co_await client.call("secretsmanager", "GetSecretValue", std::move(params));
   if (!secret.ok()) co_return Failure{aws::to_error(secret.error())};
   co_return DatabaseServer{text_at(endpoint, "Address"), std::to_string(number_at(endpoint, "Port")),
                            text_at(instance, "MasterUsername"),

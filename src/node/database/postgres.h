@@ -1,6 +1,7 @@
 // The cluster's PostgreSQL server: RDS tells where it is, and psql runs in a container on this node.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "aws/client.h"
@@ -10,6 +11,11 @@
 namespace terrace::node {
 
 inline constexpr const char* kDefaultPsqlImage = "public.ecr.aws/docker/library/postgres:17-alpine";
+
+// Returns the image whose client dumps a server of this major version, or else loads dumps into it.
+std::string postgres_image(int server_version, bool dumps);
+// Returns the major version of the cluster's server, or nullopt if it has none at `host`.
+Task<Result<std::optional<int>>> find_postgres_version(aws::Client& client, std::string cluster, std::string host);
 
 // RDS changes the administrator's password every seven days, so the result is good for one step.
 Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster);

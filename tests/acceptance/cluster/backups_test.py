@@ -4,8 +4,10 @@ import base64
 import datetime
 import json
 import re
+import subprocess
 import time
 import unittest
+import urllib.parse
 from typing import Any
 
 import boto3
@@ -18,6 +20,7 @@ BUCKET = f"{world.ACCOUNT}-harbor-backups"
 SAMPLES = world.ROOT / "tests/fixtures/records"
 SAMPLE = json.loads((SAMPLES / "etcd-apps-jobs-ID.json").read_text())["source"]
 DENIED = 403, b"<ErrorResponse><Error><Code>AccessDenied</Code><Message>no</Message></Error></ErrorResponse>"
+BUSY = 400, DENIED[1].replace(b"AccessDenied", b"InvalidDBInstanceState")
 
 
 class Case(unittest.TestCase):
@@ -47,12 +50,19 @@ class Bucket(Case):
         for edit in "null", "{}":
             self.cluster.set("backups", edit)
             self.terrace("up", "-auto-approve", "-allow-data-loss", "backups", expect=1)
+        self.assertIn("backups.region", self.terrace("up", "-auto-approve", "-only", "iam", expect=1))
+        self.cluster.set("backups", "null")
+        self.assertIn("turns backups off", self.terrace("plan", "-only", "iam"))
         self.cluster.set("backups", '{ region = "us-east-2" }')
         self.terrace("down", "-auto-approve", "-force", "all")
         self.assertEqual(self.buckets(), [BUCKET])
         listed = self.terrace("apps", "backups", "shop")
         self.assertIn(SAMPLE["id"], listed)
         self.assertIn("damaged.json is damaged", listed)
+        for each in s3.list_objects_v2(Bucket=BUCKET)["Contents"]:  # S3 can bring them back
+            s3.delete_object(Bucket=BUCKET, Key=each["Key"])
+        self.terrace("down", "-auto-approve", "-force", "all")
+        self.assertEqual(self.buckets(), [BUCKET])
         self.terrace("down", "-auto-approve", "backups", expect=1)
         self.terrace("down", "-auto-approve", "-force", "backups")
         self.assertEqual(self.buckets(), [])
@@ -78,6 +88,12 @@ class Bucket(Case):
             said = self.terrace("apps", "restore", "-auto-approve", "-detach", "-json", "shop")
             return re.findall(r'"id": "(\w+)"', said)[0]
 
+        s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+        self.cluster.set("protect_data", "true")
+        for wrong in "-into=", "-from=", "-certs=", "-node=", "-volume=", "", "-skip-backup", "-lost", "-database":
+            self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", wrong, expect=1)
+        self.assertNotIn("Contents", s3.list_objects_v2(Bucket=records, Prefix="etcd/apps/jobs/"))
+
         hour, ids = time.time() // 3600, {request(), request()}
         self.assertTrue(len(ids) == 1 or time.time() // 3600 != hour)
         job = {"id": min(ids), "kind": "restore", "app": "shop", "source": SAMPLE["id"], "state": "active"}
@@ -88,9 +104,57 @@ class Bucket(Case):
 
     def test_invalid_values(self) -> None:
         self.begin("backups")
-        for value in 'schedule = "daily"', 'schedule = "61 * * * *"', "keep = 0", "keep = 1.5", 'region = "Ohio"':
+        schedules = "daily", "61 * * * *", "0 3 * * 6-0", "0 22-2 * * *", "0 */48 * * *", "0 0 30 2 *", ""
+        values = ["keep = 0", "keep = 1.5", *(f'schedule = "{each}"' for each in schedules)]
+        for value in values + [f'region = "{each}"' for each in ("Ohio", "us-east-9", "cn-north-1")]:
             self.cluster.set("backups", f"{{ {value} }}")
-            self.assertIn(f"backups.{value.split()[0]}", self.terrace("validate", expect=1))
+            self.assertIn(f"backups.{value.split()[0]}", self.terrace("validate", "backups", expect=1))
+        for schedule in "0 3 * * SUN", "@monthly", "off":
+            self.cluster.set("backups", f'{{ schedule = "{schedule}" }}')
+            self.terrace("validate", "backups")
+
+
+class Keys(Case):
+    def setUp(self) -> None:
+        self.begin("backups", backups="{}", protect_data="true")
+        self.terrace.environment["TERRACE_CA_PASSPHRASE"] = "correct horse"
+        self.terrace("certs", "create")
+        self.terrace("up", "-auto-approve", "backups")
+        self.s3 = self.client("s3")
+        sealed = self.openssl(b"swordfish", "-encrypt", "-aes256", "-outform", "PEM", "certs/rootCA.pem")
+        self.s3.put_object(Bucket=BUCKET, Key="passwords/removed/0123abcd/root.pem", Body=sealed)
+
+    def openssl(self, text: bytes, *words: str) -> bytes:
+        command = ["openssl", "cms", *words]
+        return subprocess.run(command, input=text, cwd=self.terrace.directory, capture_output=True).stdout
+
+    def passwords(self) -> set[bytes]:
+        """Returns what the present root key opens."""
+        decrypt = "-decrypt", "-inform", "PEM", "-inkey", "certs/rootCA-key.pem", "-passin", "pass:correct horse"
+        objects = self.s3.list_objects_v2(Bucket=BUCKET)["Contents"]
+        texts = (self.s3.get_object(Bucket=BUCKET, Key=each["Key"])["Body"].read() for each in objects)
+        return {self.openssl(each, *decrypt) for each in texts}
+
+    def test_a_new_root_key_opens_all_backups_also_after_a_failure(self) -> None:
+        self.terrace("certs", "renew", "-new-key", "rootCA")
+        self.assertIn(b"swordfish", self.passwords())
+        self.proxy.before = lambda _, request: DENIED if BUCKET in request.path else None
+        self.terrace("certs", "renew", "-new-key", "rootCA", expect=1)
+        self.terrace("certs", "delete", "-auto-approve", expect=1)
+        self.terrace("certs", "renew", "site")
+        self.proxy.before = None
+        self.terrace("certs", "create")
+        self.assertIn(b"swordfish", self.passwords())
+
+    def test_no_advice_and_no_command_deletes_them_while_backups_exist(self) -> None:
+        for name in "key", "passwords/shop/0123abcd":
+            self.client("ssm").put_parameter(Name=f"/harbor/backups/{name}", Value="key", Type="SecureString")
+        deletions = re.compile("certs delete|--name /harbor/backups/")
+        self.assertEqual(deletions.findall(self.terrace("down", "-auto-approve", "-force", "all")), [])
+        self.terrace("certs", "delete", "-auto-approve", expect=1)
+        self.assertIn(b"swordfish", self.passwords())
+        self.assertEqual(len(deletions.findall(self.terrace("down", "-auto-approve", "-force", "all", "backups"))), 3)
+        self.terrace("certs", "delete", "-auto-approve")
 
 
 class Roles(Case):
@@ -180,8 +244,38 @@ class Server(Case):
         self.terrace("down", "-auto-approve", "-force", "all")
         self.assertEqual(self.servers(), {})
 
+    def test_a_second_restore_goes_further_back_and_each_change_waits_for_a_busy_server(self) -> None:
+        (first,) = self.rds.describe_db_instances()["DBInstances"]
+        moment = first["InstanceCreateTime"].astimezone(datetime.timezone(datetime.timedelta(hours=1)))
+        moment += datetime.timedelta(seconds=1)
+        changes: list[Any] = []
+
+        def busy_at_first(_: int, request: Any) -> Any:
+            if not re.match("Restore|Modify", request.operation):
+                return None
+            changes.append(request)
+            return BUSY if len(changes) in (1, 3, 5, 7) else None
+
+        self.proxy.before = busy_at_first
+        self.terrace("database", "restore", "-auto-approve")
+        self.assert_restored()
+        (earlier,) = set(self.servers()) - {"harbor-postgres"}
+
+        def refuse_restore(_: int, request: Any) -> Any:
+            """The emulator can't restore to one name twice in a minute."""
+            if not request.operation.startswith("Restore"):
+                return None
+            changes.append(request)
+            return DENIED
+
+        self.proxy.before = refuse_restore
+        self.terrace("database", "restore", "-auto-approve", f"-time={moment:%a, %d %b %Y %H:%M:%S %z}", expect=1)
+        asked = dict(urllib.parse.parse_qsl(changes[-1].body.decode()))
+        self.assertEqual(asked["SourceDBInstanceIdentifier"], earlier)
+        self.assertEqual(datetime.datetime.fromisoformat(asked["RestoreTime"]), moment.replace(microsecond=0))
+
     def test_a_restore_continues_after_each_change(self) -> None:
-        for moment in "yesterday", "2026-12-24T03:00:00", "1999-01-01T00:00:00Z", "2999-01-01T00:00:00Z":
+        for moment in "", "yesterday", "2026-12-24T03:00:00", "1999-01-01T00:00:00Z", "2999-01-01T00:00:00Z":
             self.terrace("database", "restore", "-auto-approve", f"-time={moment}", expect=1)
         self.terrace("database", "restore", expect=1)
         self.assertEqual(len(self.servers()), 1)

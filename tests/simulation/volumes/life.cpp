@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "node/apps/data/data_report.h"
+#include "node/apps/data/restore_scope.h"
 #include "node/apps/data/restored_copies.h"
 #include "node/apps/deploy/render.h"
 #include "simulation/volumes/shapes.h"
@@ -140,7 +141,7 @@ bool Life::run_job(const std::string& command, DataRequest request) {
   return note(command, job == leader_.book.jobs.end() ? "its end is forgotten" : job->error);
 }
 
-void Life::restore(const AppBackup& backup, const std::string& app) {
+void Life::restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope) {
   const std::string command = app == backup.app ? "restore" : "restore -into";
   const bool is_deployed = leader_.view().is_deployed(app);
   const AppTarget target = is_deployed ? leader_.records.at(app).target : AppTarget{backup.version, {}};
@@ -153,8 +154,13 @@ void Life::restore(const AppBackup& backup, const std::string& app) {
                                     node::volume_reports(leader_.view()), *names};
   const auto copies = node::match_copies(backup, present, policy_.restore_by_copy);
   if (!copies.ok()) return (void)note(command, copies.error().message);
-  DataRequest request{
-      .kind = DataJobKind::kRestore, .app = app, .source = backup, .skips_backup = draw() < 0.5, .copies = *copies};
+  DataRequest request{.kind = DataJobKind::kRestore,
+                      .app = app,
+                      .source = backup,
+                      .skips_backup = draw() < 0.5,
+                      .copies = *copies,
+                      .scope = scope};
+  node::narrow_restore(request, present.volumes);
   if (!is_deployed) {
     request.first.version = backup.version;
     for (const auto& [name, service] : document.at("services").items()) request.first.scales[name] = 0;
@@ -230,11 +236,11 @@ bool Life::follow(const std::string& advice) {
   const std::vector<std::string> words = split(one_of(*this, commands), ' ');
   const auto node = [&] { return words.at(4).substr(words.at(4).find('=') + 1); };
   if (words[2] == "restore") {
-    std::vector<AppBackup> backups = leader_.backups.at(words[3]);
-    std::erase_if(backups, [&](const AppBackup& each) {
-      return words.size() > 4 ? each.id != words[4] : each.kind == BackupKind::kBeforeRestore;
-    });
-    restore(backups.back(), words[3]);
+    const std::vector<AppBackup> backups = leader_.backups.at(words[3]);
+    const RestoreScope scope{.is_for_lost = words.back() == "-lost"};
+    const auto named = std::ranges::find_first_of(backups, words, {}, &AppBackup::id);
+    const auto wanted = scope.is_for_lost ? leader_.view().lost_volumes(words[3]) : std::set<std::string>();
+    restore(named != backups.end() ? *named : *node::default_backup(backups, wanted), words[3], scope);
   } else if (words[3] == "create") {
     const std::set<std::string> volumes(words.begin() + 5, words.end());
     if (!leader_.records.contains(words[4])) return false;
@@ -258,8 +264,12 @@ void Life::take_command() {
   const std::vector<const node::Service*> services = leader_.view().services_of(app);
   const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
   const int kind = draw_below(24);
-  if (kind < 5 && !leader_.backups[app].empty())
-    return restore(one_of(*this, leader_.backups[app]), kind < 3 ? app : "staging");
+  if (kind < 5 && !leader_.backups[app].empty()) {
+    const AppBackup backup = one_of(*this, leader_.backups[app]);
+    RestoreScope scope;
+    if (kind == 0 && backup.has_data()) scope.only = {*one_of(*this, backup.parts).volumes.begin()};
+    return restore(backup, kind < 3 ? app : "staging", scope);
+  }
   if (kind == 5 && !volumes.empty()) {
     const VolumeReport copy = one_of(*this, volumes);
     return delete_copy(copy.instance, copy.name);

@@ -36,7 +36,7 @@ class Life final : public Scenario {
   void check_paths(const std::string& app, const node::VolumeUsers& before, const std::set<std::string>& known);
   void deploy(const nlohmann::json& project);
   bool run_job(const std::string& command, DataRequest request);
-  void restore(const AppBackup& backup, const std::string& app);
+  void restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope);
   void delete_copy(const std::string& instance, const std::string& volume);
   void replace_worker();
   void recreate_cluster();

@@ -271,6 +271,12 @@ TEST(Timestamps, ReadAndWriteEveryForm) {
   EXPECT_EQ(http_date(std::chrono::seconds(1422172800)), "Sun, 25 Jan 2015 08:00:00 GMT");
   EXPECT_EQ(unix_seconds(std::chrono::milliseconds(1422172800500)), "1422172800.5");
   EXPECT_FALSE(parse_timestamp("yesterday"));
+  for (const char* text : {"Sun, 25 Jan 2015 09:00:00 +0100", "25 Jan 2015 02:30:00 -0530", "2015-01-25 09:00:00+01",
+                           "2015-01-25 09:00:00 +0100", "2015-01-25 08:00:00 UTC"})
+    EXPECT_EQ(parse_timestamp(text), parse_timestamp("2015-01-25T08:00:00Z")) << text;
+  for (const char* text : {"Sun, 25 Jan 2015 09:00:00 CET", "2015-02-29T08:00:00Z", "31 Apr 2015 08:00:00 GMT",
+                           "2015-01-25T08:00:00+25:00"})
+    EXPECT_FALSE(parse_timestamp(text)) << text;
   EXPECT_FALSE(parse_timestamp(""));
   EXPECT_FALSE(parse_timestamp("9999-12-31T23:59:59Z")) << "more than a Duration holds: results keep the text";
 }

@@ -1,7 +1,11 @@
-// Tests which volumes -allow-data-loss may give up if their move fails.
+// Tests which volumes -allow-data-loss may give up.
 #include <gtest/gtest.h>
 
+#include "base/loop.h"
+#include "cluster/edits/data_loss.h"
 #include "cluster/edits/node_volumes.h"
+#include "records/catalog.h"
+#include "support/memory_store.h"
 
 namespace terrace::cluster {
 
@@ -20,6 +24,21 @@ TEST(FailedMoves, OnlyTheLastAttemptToClearANodeCounts) {
   EXPECT_EQ(after(DataJobState::kSucceeded, {"a"}), NodeVolumes());
   report.features.clear();
   EXPECT_EQ(after(DataJobState::kFailed, {}), moved);
+}
+
+TEST(Termination, ConsentForOneCopyCoversAnotherOnlyAfterARollHasDeletedTheFirst) {
+  VirtualClock clock;
+  VirtualWaiter waiter{clock};
+  Loop loop{clock, &waiter};
+  test::MemoryStore store{clock};
+  AppsReport report;
+  report.volumes = NodeVolumes{{"a", {"db"}}, {"b", {"db"}}};
+  ASSERT_TRUE(loop.run(kAppsReport.write(store, report)).ok());
+  Losses approved{.volumes = {{"a", {"db"}}}};
+  EXPECT_TRUE(loop.run(check_termination(store, approved, {"a"})).ok());
+  EXPECT_FALSE(loop.run(check_termination(store, approved, {"b"})).ok());
+  approved.restarted = {"db"};
+  EXPECT_TRUE(loop.run(check_termination(store, approved, {"b"})).ok());
 }
 
 }  // namespace terrace::cluster

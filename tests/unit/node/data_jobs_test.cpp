@@ -10,8 +10,11 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
+#include "node/apps/data/data_runs.h"
 #include "node/apps/data/ledger_changes.h"
+#include "node/apps/data/restore_scope.h"
 #include "node/apps/volumes/copies.h"
+#include "node/database/postgres.h"
 
 namespace terrace::node {
 namespace data_jobs_test {
@@ -59,7 +62,7 @@ struct DataWorld {
     if (step.kind == kRecord) backups["shop"].push_back(job.backup);
     if (step.kind == kExpire)
       std::erase_if(backups["shop"], [&](const AppBackup& each) { return book.apps["shop"].doomed.contains(each.id); });
-    return {.snapshot = snapshot, .since = 1, .key = "key"};
+    return {.snapshot = snapshot, .since = 1, .key = "key", .identity = identity};
   }
 
   // Takes the steps of the newest job. One in `odds` fails, or is lost after it may have done its work.
@@ -73,9 +76,10 @@ struct DataWorld {
       if (runs) database = volume[home()] = ++written;
       const bool is_hit = odds != 0 && dice() % odds == 0 && step.kind != kSwitch;
       const bool is_lost = is_hit && step.is_run() && dice() % 2 == 0;
-      const StepResult result = !is_hit || (is_lost && dice() % 2 == 0) ? take(job) : StepResult();
-      if (is_hit) {
-        fail_step(view(), book, job, "it broke", is_lost);
+      const bool fails = is_hit || step.kind == broken;
+      const StepResult result = !fails || (is_lost && dice() % 2 == 0) ? take(job) : StepResult();
+      if (fails) {
+        fail_step(view(), book, job, "it broke", is_lost ? StepEffect::kUnknown : effect);
       } else {
         finish_step(view(), book, job, result);
       }
@@ -120,6 +124,9 @@ struct DataWorld {
   StackSettings stacks;
   AppBackups backups;
   DataBook book;
+  DataStep::Kind broken = kOther;         // always fails
+  StepEffect effect = StepEffect::kNone;  // of a failure
+  std::string identity;                   // of the database
   int written = 0;
   int database = 0;
   std::map<std::string, int> volume;  // by instance
@@ -176,6 +183,132 @@ TEST(DataJobs, AStoppedServiceHasAWarningUntilItRunsAgain) {
     add_data_report(report, world.view(), world.book);
     EXPECT_EQ(service.warnings.contains(warning_code::kStopped), running == 0);
   }
+}
+
+TEST(DataJobs, ARestoreIsAWarningUntilItsDeployEndsAndSaysWhyATaskFails) {
+  DataWorld world(1);
+  world.book.jobs = {
+      {.id = "1", .request = {DataJobKind::kRestore, "shop"}, .steps = {{kRedeploy}}, .has_replaced = true}};
+  AppsReport report;
+  AppReport& app = report.applications.emplace_back();
+  app.name = "shop";
+  ServiceView& service = app.services.emplace_back();
+  service.running = 1;
+  service.why = "exit 7";
+  add_data_report(report, world.view(), world.book);
+  EXPECT_TRUE(service.warnings.contains(warning_code::kStopped));
+  EXPECT_THAT(report.data.value().jobs.at(0).doing, testing::HasSubstr("exit 7"));
+}
+
+TEST(DataJobs, AFailingPartStopsNoOtherAndKeepsItsLastBackups) {
+  for (const DataStep::Kind kind : {kDump, kSaveDump, kSave}) {
+    SCOPED_TRACE(to_string(kind));
+    DataWorld world(1);
+    world.pass(5 * kDay);
+    const std::vector<AppBackup>& backups = world.backups["shop"];
+    const std::vector<AppBackup> whole = backups;
+    world.broken = kind;
+    world.pass(10 * kDay);
+    const std::string missing = kind == kSave ? "shop_data" : kDatabasePart;
+    const std::string saved = kind == kSave ? kDatabasePart : "shop_data";
+    EXPECT_THAT(backups, testing::IsSupersetOf(whole));
+    EXPECT_THAT(backups.back().missing, ElementsAre(missing));
+    EXPECT_THAT(parts_of(backups.back()), ElementsAre(saved));
+    EXPECT_EQ(*default_backup(backups, {}), whole.back());
+    EXPECT_EQ(*default_backup(backups, {missing}), whole.back());
+    EXPECT_GT(default_backup(backups, {saved})->time, world.now - kDay);
+    EXPECT_THAT(world.problems(), ElementsAre(data_code::kFailed));
+    EXPECT_FALSE(world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = whole.back()}, 0).has_replaced);
+    world.broken = kOther;
+    world.pass(5 * kDay);
+    EXPECT_THAT(world.problems(), IsEmpty());
+    EXPECT_TRUE(std::ranges::none_of(backups, &AppBackup::is_partial));
+  }
+}
+
+TEST(DataJobs, NoBackupIsRecordedIfAllItsPartsFail) {
+  DataWorld world(1);
+  world.stacks.applications.clear();
+  world.broken = kSave;
+  EXPECT_EQ(world.run({DataJobKind::kBackup, "shop"}, 0).state, DataJobState::kFailed);
+  EXPECT_THAT(world.backups["shop"], IsEmpty());
+}
+
+TEST(DataJobs, NoScheduleShortensTheHistory) {
+  for (const char* schedule : {"@daily", "@hourly", "* 3 * * *", "*/30 * * * *", "0 9-17 * * *"}) {
+    SCOPED_TRACE(schedule);
+    DataWorld world(1);
+    world.stacks.backups.value().schedule = schedule;
+    world.pass(6 * kDay);
+    std::set<int64_t> days;
+    for (const AppBackup& each : world.backups["shop"]) days.insert(each.time / kDay);
+    EXPECT_EQ(days.size(), 3);
+    EXPECT_LE(world.backups["shop"].size(), 3 + 24 + 3);
+  }
+}
+
+TEST(DataJobs, DumpsOfANewDatabasePushOutNoneOfTheOld) {
+  DataWorld world(1);
+  world.pass(5 * kDay);  // as version 0.2 took them
+  world.identity = "first";
+  world.pass(5 * kDay);
+  const std::vector<AppBackup> old = world.backups["shop"];
+  world.identity = "second";
+  world.pass(10 * kDay);
+  EXPECT_THAT(world.backups["shop"], testing::AllOf(testing::IsSupersetOf(old), testing::SizeIs(6)));
+}
+
+TEST(DataJobs, ARestoreReplacesOnlyItsScope) {
+  for (const bool is_lost : {false, true}) {
+    for (const RestoreScope& scope : std::vector<RestoreScope>{{{"shop_data"}}, {{kDatabasePart}}, {{}, true}}) {
+      SCOPED_TRACE(scope_options(scope));
+      DataWorld world(1);
+      const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+      if (is_lost) world.docker.nodes.erase(world.docker.nodes.begin());
+      if (is_lost) world.ledger.copies.at(0).state = CopyState::kLost;
+      DataRequest request{.kind = DataJobKind::kRestore, .app = "shop", .source = source, .scope = scope};
+      request.copies.emplace().push_back({"shop_data", source.parts.at(0).snapshot, "shop_data", "id"});
+      narrow_restore(request, volume_reports(world.view()));
+      const DataSteps steps = plan_restore(world.view(), request).value_or(DataSteps());
+      const auto has = [&](DataStep::Kind kind) { return std::ranges::count(steps, kind, &DataStep::kind) > 0; };
+      EXPECT_EQ(has(kSwap), scope.only.contains("shop_data") || (scope.is_for_lost && is_lost));
+      EXPECT_EQ(has(kLoad), scope.only.contains(kDatabasePart) && !is_lost);
+      if (!scope.is_for_lost || !is_lost) continue;
+      EXPECT_TRUE(world.run(request, 0).has_replaced);
+      EXPECT_FALSE(world.run(request, 0).has_replaced) << "a second operator's request finds it restored";
+    }
+  }
+}
+
+TEST(DataJobs, ALoadOutsideOfATransactionHasReplacedData) {
+  for (const StepEffect effect : {StepEffect::kNone, StepEffect::kPartial}) {
+    DataWorld world(1);
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    world.broken = kLoad;
+    world.effect = effect;
+    EXPECT_EQ(world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 0).has_replaced,
+              effect == StepEffect::kPartial);
+  }
+}
+
+TEST(DataJobs, OnlyTheFirstAttemptOfACopyTrustsTheOneBefore) {
+  DataWorld world(1);
+  DataJob job{.id = "1",
+              .request = {DataJobKind::kMove, "shop"},
+              .steps = {{kCopyIn, "i-b", {"shop_data"}}},
+              .previous_snapshot = "abc"};
+  for (const char* expected : {"PREVIOUS=abc", "PREVIOUS="}) {
+    const Json spec = data_run_spec(world.view(), world.book, job, {"restic"}).value();
+    const Json& variables = spec.at("TaskTemplate").at("ContainerSpec").at("Env");
+    EXPECT_THAT(variables.get<std::vector<std::string>>(), testing::Contains(expected));
+    ++job.attempt;
+  }
+}
+
+TEST(DataJobs, AServerIsDumpedByItsOwnClientAndLoadedByOneThatReadsOlderDumps) {
+  EXPECT_THAT(postgres_image(15, true), testing::EndsWith(":15-alpine"));
+  EXPECT_EQ(postgres_image(15, false), kDefaultPsqlImage);
+  EXPECT_THAT(postgres_image(18, false), testing::EndsWith(":18-alpine"));
 }
 
 TEST(DataJobs, AMonthHasDailyBackupsAndWeeklyChecksAndKeepsTheNewest) {

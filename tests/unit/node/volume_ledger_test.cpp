@@ -301,9 +301,9 @@ TEST_F(Ledger, TheDataThatARestoreReplacedIsTheLastChoice) {
   backups[1].id = "damaged";
   gone_ = {"a"};
   docker_.nodes[0].state = SwarmNode::State::kDown;
-  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop");
+  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop -lost");
   backups.erase(backups.begin());
-  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop damaged");
+  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop damaged -lost");
 }
 
 TEST_F(Ledger, AReaderFollowsAFolderAndNoServiceLeavesOneUnasked) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "aws/timestamp.h"
@@ -202,7 +203,10 @@ Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) c
 }
 
 Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value) {
-  const Result<Duration, std::string> age = parse_duration(value);
+  int days = 0;
+  std::string rest;
+  const bool has_days = RE2::FullMatch(value, R"((\d{1,5})d(.*))", &days, &rest);
+  const Result<Duration, std::string> age = parse_duration(has_days ? fmt::format("{}h{}", days * 24, rest) : value);
   if (value.empty() || (age.ok() && *age == Duration{0})) return std::string();
   const Duration now = context.clock.wall();
   if (age.ok() && *age > Duration{0}) return rfc3339(now - std::min(*age, now));

@@ -10,8 +10,10 @@
 #include "cli/run/cluster/passphrase.h"
 #include "cli/views/table.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/request_wait.h"
 #include "cluster/apps/restore.h"
 #include "cluster/apps/volumes.h"
+#include "node/apps/data/restore_scope.h"
 
 namespace terrace::cli {
 
@@ -21,26 +23,66 @@ constexpr Duration kDataJobTimeout = std::chrono::hours(12);
 
 // Waits for a job, and calls `conclude` with its end. Returns the exit code, as AppsCommand::await() does.
 int finish_job(Context& context, const AppsCommand& command, Apps& apps, const std::string& id,
-               const std::function<Status<>(const DataJobReport&)>& conclude) {
+               const cluster::JobWatcher& conclude, const cluster::JobWatcher& watch = {}) {
   if (command.detach) {
     if (command.json) context.print_json({{"id", id}});
     apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\".");
     return 0;
   }
   const Signals signals(context);
-  const Result<DataJobReport> job = cluster::await_data_job(apps, id, command.timeout);
+  const Result<DataJobReport> job = cluster::await_data_job(apps, id, command.timeout, watch);
   if (!job.ok()) return command.end_wait(job.error());
   if (command.json) context.print(json_text(json_of(*job), 2) + "\n");
+  for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
   return context.exit_code(conclude(*job));
 }
 
-Status<> conclude_restore(Apps& apps, const DataJobReport& job) {
-  const std::string undo =
-      job.backup.empty()
-          ? ""
-          : fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}\".", job.app, job.backup);
+Status<> conclude_backup(Apps& apps, const DataJobReport& job) {
+  if (job.backup.empty()) return fail_with(Error::kOther, "Failed to back up " + job.app, job.error);
+  if (job.state == DataJobState::kFailed)
+    return fail_with(Error::kOther, fmt::format("The backup {} of {} is partial", job.backup, job.app),
+                     job.error + " The other data is saved.");
+  apps.reporter.say(fmt::format("{} has the backup {}.", job.app, job.backup));
+  return {};
+}
+
+Status<> conclude_check(Apps& apps, const DataJobReport& job) {
+  if (job.state == DataJobState::kFailed)
+    return fail_with(Error::kOther, fmt::format("The backups of {} failed their check", job.app), job.error);
+  if (!job.warnings.empty())
+    return fail_with(Error::kOther, fmt::format("Not all backups of {} were checked", job.app),
+                     fmt::format("To try one of them, run \"terrace apps restore -into=OTHER {} BACKUP\".", job.app));
+  apps.reporter.say(fmt::format("All backups of {} were read, and none is damaged.", job.app));
+  return {};
+}
+
+// The job may have ended before it saw the restored secrets.
+Status<> await_secrets(Apps& apps, const cluster::AppRequest& deploy, Duration timeout) {
+  const std::optional<AppReport> ended = TRY(cluster::await_request(apps, deploy, timeout, false));
+  return ended ? cluster::report_outcome(apps, deploy, *ended, false) : Status<>();
+}
+
+std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
+  if (job.backup.empty() || !scope) return "";
+  return fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}{}{}\".", job.app, job.backup,
+                     node::scope_options(*scope), takes_secrets ? " -secrets" : "");
+}
+
+Status<> check_restore_options(const cluster::RestoreOptions& options, const AppsCommand& command) {
+  if (options.scope.only.contains("") || std::ranges::count(command.rest, "") > 0)
+    return cluster::refuse("A name is empty", "Nothing was changed. Check the variables in the command.");
+  if (options.scope.is_for_lost && (!options.scope.only.empty() || !options.into.empty()))
+    return cluster::refuse("-lost chooses the volumes itself", "Leave out -volume, -database and -into.");
+  if (options.takes_secrets && command.detach)
+    return cluster::refuse("-secrets must wait for the restore",
+                           "It sets them once the data is in place. Leave out -detach.");
+  return {};
+}
+
+Status<> conclude_restore(Apps& apps, const DataJobReport& job, const std::string& undo) {
   if (job.state == DataJobState::kSucceeded) {
-    apps.reporter.say(fmt::format("{} runs with the data of the backup {}.{}", job.app, job.source, undo));
+    apps.reporter.say(fmt::format("{} runs with {} data of the backup {}.{}", job.app,
+                                  job.scope.is_whole() ? "the" : "that", job.source, undo));
     return {};
   }
   if (!job.has_replaced)
@@ -197,14 +239,8 @@ int apps_backup_command(Context& context, const Arguments& arguments) {
   return command.run(true, [&](Apps& apps) -> Result<int> {
     const std::string id = TRY(cluster::request_backup(apps, app, checks ? DataJobKind::kCheck : DataJobKind::kBackup));
     apps.reporter.say((checks ? "Checking the backups of " : "Backing up ") + app);
-    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
-      if (job.state == DataJobState::kFailed)
-        return fail_with(Error::kOther,
-                         checks ? fmt::format("The backups of {} failed their check", app) : "Failed to back up " + app,
-                         job.error);
-      apps.reporter.say(checks ? fmt::format("The backups of {} are whole.", app)
-                               : fmt::format("{} has the backup {}.", app, job.backup));
-      return {};
+    return finish_job(context, command, apps, id, [&](const DataJobReport& job) {
+      return checks ? conclude_check(apps, job) : conclude_backup(apps, job);
     });
   });
 }
@@ -213,7 +249,7 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
   std::string from;
   Flags flags("apps backups [options] NAME", "Lists the backups of an application. It needs only their bucket.");
   AppsCommand command(context, flags);
-  flags.text("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
+  flags.nonempty("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
   const std::string& app = command.rest[0];
@@ -228,36 +264,58 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
     }
     const std::string text = backups.empty() ? app + " has no backups.\n" : table_text(rows, context.terminal.color());
     context.print(command.json ? json_text(list, 2) + "\n" : text);
+    if (backups.empty() || command.json) return {};
+    for (const std::string& warning : backups.back().warnings) apps.reporter.caution(warning);
     return {};
   });
 }
 
 int apps_restore_command(Context& context, const Arguments& arguments) {
   cluster::RestoreOptions options;
-  std::vector<std::string> nodes;
+  std::vector<std::string> nodes, volumes;
+  bool database = false;
   Flags flags(
       "apps restore [options] NAME [BACKUP]",
-      "Replaces an application's volumes and database by those of a backup, by default the newest. The application "
+      "Replaces an application's volumes and database by those of a backup, by default the newest whole one. The "
+      "application "
       "is stopped and backed up first, and runs its migrations afterwards. One that is not deployed also gets the "
       "backup's version and secrets. After an interruption, run the same command again.");
   AppsCommand command(context, flags);
-  flags.text("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
-  flags.text("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
+  flags.list("volume", &volumes, "VOLUME", "Restore only this volume. Can be repeated, and combined with -database.");
+  flags.boolean("database", &database, "Restore only the database.");
+  flags.boolean("lost", &options.scope.is_for_lost, "Restore only the volumes that are lost.");
+  flags.boolean("secrets", &options.takes_secrets, "Also restore the secrets that differ from the backup's.");
+  flags.nonempty("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
+  flags.nonempty("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
-  flags.text("certs", &options.certs, "DIR",
-             "The folder certs/ of the cluster that took the backup, if it is another one.");
+  flags.nonempty("certs", &options.certs, "DIR",
+                 "The folder certs/ of the cluster that took the backup, if it is another one.");
   flags.boolean("skip-backup", &options.skips_backup, "Don't back up the present data first.");
   flags.boolean("auto-approve", &options.is_approved, "Don't ask for confirmation.");
+  flags.boolean("allow-data-loss", &options.allows_data_loss,
+                "Let -auto-approve skip the backup despite protect_data.");
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   options.app = command.rest[0];
   if (command.rest.size() == 2) options.backup = command.rest[1];
+  options.scope.only = {volumes.begin(), volumes.end()};
+  if (database) options.scope.only.insert(kDatabasePart);
   options.ask_passphrase = [&] { return ask_passphrase(context, false); };
   return command.run(true, [&](Apps& apps) -> Result<int> {
     options.node = TRY(one_node(nodes));
-    const std::string id = TRY(cluster::request_restore(apps, options));
-    return finish_job(context, command, apps, id,
-                      [&](const DataJobReport& job) { return conclude_restore(apps, job); });
+    TRY(check_restore_options(options, command));
+    cluster::RequestedRestore restore = TRY(cluster::request_restore(apps, options));
+    const auto conclude = [&](const DataJobReport& job) -> Status<> {
+      if (restore.deploy && job.state == DataJobState::kSucceeded)
+        TRY(await_secrets(apps, *restore.deploy, command.timeout));
+      return conclude_restore(apps, job, undo_advice(job, restore.undo, options.takes_secrets));
+    };
+    const int code = finish_job(context, command, apps, restore.job, conclude, [&](const DataJobReport& job) {
+      return cluster::set_restored_secrets(apps, job, restore);
+    });
+    if (!restore.secrets.empty())
+      apps.reporter.caution("The secrets are not restored. That takes the same command again.");
+    return code;
   });
 }
 

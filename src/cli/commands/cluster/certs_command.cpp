@@ -142,15 +142,17 @@ int show_certs_command(Context& context, const Arguments& arguments) {
 }
 
 int delete_command(Context& context, const Arguments& arguments) {
-  bool approved = false;
+  cluster::Consent consent;
   Flags flags("certs delete [options]",
               "Deletes the cluster's certificates and keys, their copy in the config bucket, and the published etcd "
               "CA. Use this after the cluster was "
               "destroyed.");
-  flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
+  flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation.");
+  flags.boolean("allow-data-loss", &consent.allow_data_loss,
+                "Let -auto-approve delete the key that opens the backups.");
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) {
-    return cluster::ClusterCertificates(directory).remove(approved);
+    return cluster::ClusterCertificates(directory).remove(consent);
   });
 }
 

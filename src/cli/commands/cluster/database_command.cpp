@@ -52,10 +52,12 @@ int run_database_command(Context& context, const DatabaseFlags& flags, const Arg
         "\nNo migration has run. If one ran after that time, repeat it with \"terrace apps run NAME SERVICE\".\n");
   if (old)
     context.print(
-        fmt::format("\nThe earlier server stays as {1}, and AWS charges for it. To delete it:\n"
+        fmt::format("\nThe earlier server stays as {1}, and AWS charges for it. A restore to an earlier time needs it. "
+                    "To delete it:\n"
                     "  aws rds modify-db-instance --region {0} --db-instance-identifier {1} --no-deletion-protection "
                     "--apply-immediately\n"
-                    "  aws rds delete-db-instance --region {0} --db-instance-identifier {1} --skip-final-snapshot\n",
+                    "  aws rds delete-db-instance --region {0} --db-instance-identifier {1} --skip-final-snapshot "
+                    "--no-delete-automated-backups\n",
                     region, *old));
   if (renewed == 0) return 0;
   return context.fail("The restored server is not ready",
@@ -69,7 +71,7 @@ int restore_database_command(Context& context, const Arguments& arguments) {
       "Takes a whole RDS server back to a point in time. RDS creates a new server, which takes the name of the "
       "present one, and is then adopted. The present server stays until you delete it. After an interruption, run "
       "the same command again.");
-  flags.text("time", &chosen.time, "TIME", "Such as 2026-12-24T03:00:00Z. Defaults to the latest restorable time.");
+  flags.nonempty("time", &chosen.time, "TIME", "Such as 2026-12-24T03:00:00Z. Defaults to the latest restorable time.");
   flags.boolean("auto-approve", &chosen.is_approved, "Don't ask for confirmation.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;

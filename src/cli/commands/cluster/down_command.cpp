@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "apply/directory_view.h"
-#include "aws/objects.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster_directory.h"
@@ -19,6 +18,7 @@
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
 #include "cluster/run/state_checks.h"
+#include "cluster/secrets/backup_passwords.h"
 
 namespace terrace::cli {
 
@@ -46,10 +46,7 @@ class Down {
     if (flags_.saved != nullptr || std::ranges::count(names_, stack) > 0 ||
         std::ranges::count(run.selected(), stack) == 0 || !access_.was_created(stack))
       return false;
-    TRY(access_.connect());
-    return !TRY(access_.query("Listing the backups",
-                              aws::list_objects(access_.aws(), access_.bucket("backups"), kAppBackup.prefix())))
-                .empty();
+    return cluster::has_backups(access_);
   }
 
   int take_down(const Arguments& names, Listing listing) {

@@ -19,6 +19,7 @@
 #include "cluster/edits/prices.h"
 #include "cluster/edits/protections.h"
 #include "cluster/run/local_files.h"
+#include "cluster/secrets/backup_passwords.h"
 #include "cluster/state_values.h"
 #include "cluster/states/leftovers.h"
 
@@ -324,7 +325,8 @@ void ClusterRun::show_remaining() {
     return !runs_.contains(name) && name != cluster::kBackupsStack;
   };
   if (std::ranges::any_of(access_.stacks().order(), is_left_out) || !context_.check(access_.connect())) return;
-  const auto remaining = context_.loop.run(cluster::remaining_text(access_.aws(), access_.values()));
+  const bool keeps_backups = cluster::has_backups(access_).value_or(true);
+  const auto remaining = context_.loop.run(cluster::remaining_text(access_.aws(), access_.values(), keeps_backups));
   std::string text = remaining ? *remaining
                                : fmt::format("  perhaps a key pair and parameters, which could not be listed: {}\n",
                                              remaining.error().message);

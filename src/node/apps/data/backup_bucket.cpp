@@ -64,6 +64,7 @@ Task<Result<BackedUpApp>> read_deployed_app(aws::Client& client, DurableStore& s
     const Result<std::optional<SecretValue>> value = co_await read_secret(client, parameter, used[secret.parameter]);
     if (!value.ok()) co_return Failure{value.error()};
     if (const std::optional<SecretValue>& known = *value) found.secrets[secret.parameter] = known->value;
+    if (!*value) found.missing_secrets.insert(secret.parameter);
   }
   co_return found;
 }
@@ -90,6 +91,25 @@ Task<Result<BackedUpApp>> read_backed_up_app(DurableStore& bucket, AppBackup bac
   const Result<std::string, std::string> text = pki::decrypt(bytes, password);
   if (!text.ok()) co_return Failure{record.damaged(text.error())};
   co_return from_text<BackedUpApp>(*text);
+}
+
+Task<Result<std::vector<std::string>>> check_backup_objects(BucketStore& bucket, std::string app, BackupKey key) {
+  const BackupListing nothing;
+  const Result<BackupListing> listing = co_await list_backups(bucket, app, nothing);
+  if (!listing.ok()) co_return Failure{listing.error()};
+  if (!listing->damaged.empty()) co_return Failure{listing->damaged.front()};
+  const std::string password = key.password_of(app);
+  const std::vector<AppBackup> backups = listing->by_app()[app];
+  std::vector<std::string> unread;
+  for (const AppBackup& backup : backups) {
+    if (backup.key != key.id()) {
+      unread.push_back(backup.id);
+      continue;
+    }
+    const Result<BackedUpApp> read = co_await read_backed_up_app(bucket, backup, password);
+    if (!read.ok()) co_return Failure{read.error()};
+  }
+  co_return unread;
 }
 
 Task<Status<>> delete_backups(ErasingStore& bucket, std::string app, std::set<std::string> ids) {

@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "compose/files.h"
+#include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_view.h"
 #include "records/bucket_store.h"
 
@@ -33,6 +34,9 @@ Task<Result<BackedUpApp>> read_deployed_app(aws::Client& client, DurableStore& s
 Task<Status<>> record_backup(DurableStore& bucket, Random& random, AppBackup backup, BackedUpApp app,
                              std::string password);
 Task<Result<BackedUpApp>> read_backed_up_app(DurableStore& bucket, AppBackup backup, std::string password);
+
+// Reads the record, the version and the secrets of each backup. Returns the IDs of those that another key has made.
+Task<Result<std::vector<std::string>>> check_backup_objects(BucketStore& bucket, std::string app, BackupKey key);
 
 Task<Status<>> delete_backups(ErasingStore& bucket, std::string app, std::set<std::string> ids);
 

@@ -69,6 +69,11 @@ Task<Result<std::optional<std::string>>> find_backup_password(aws::Client& clien
   co_return imported ? std::optional(imported->value) : std::nullopt;
 }
 
+records::Record<std::string> sealed_password(const std::string& app, const std::string& key,
+                                             const pki::Certificate& root) {
+  return kSealedPassword.of(app).of(key).of(short_hash(root.public_key.pem()));
+}
+
 Task<Result<bool>> seal_backup_password(aws::Client& client, Random& random, DurableStore& bucket, std::string cluster,
                                         std::string app, BackupKey key) {
   const Result<Authority> authority = co_await read_authority(client, cluster, false, client.loop().clock(), random);
@@ -80,7 +85,7 @@ Task<Result<bool>> seal_backup_password(aws::Client& client, Random& random, Dur
   if (root == chain.end()) co_return false;
   const Result<std::string, std::string> sealed = pki::seal(key.password_of(app), *root);
   if (!sealed.ok()) co_return Failure{"sealing the password: " + sealed.error()};
-  const auto record = kSealedPassword.of(app).of(key.id()).of(short_hash(root->public_key.pem()));
+  const auto record = sealed_password(app, key.id(), *root);
   CO_TRY(co_await record.write(bucket, *sealed));
   co_return true;
 }

@@ -7,6 +7,8 @@
 
 #include "aws/client.h"
 #include "base/random.h"
+#include "pki/certificate.h"
+#include "records/record.h"
 #include "records/store.h"
 
 namespace terrace::node {
@@ -29,7 +31,11 @@ Task<Result<BackupKey>> ensure_backup_key(aws::Client& client, Random& random, s
 Task<Result<std::optional<std::string>>> find_backup_password(aws::Client& client, std::string cluster, std::string app,
                                                               std::string key);
 
-// Stores the sealed password, unless it exists. Returns false if the cluster has no root CA.
+// Returns the object with a repository's password for this root CA. `key` is an ID.
+records::Record<std::string> sealed_password(const std::string& app, const std::string& key,
+                                             const pki::Certificate& root);
+
+// Stores the sealed password. Returns false if the cluster has no root CA.
 Task<Result<bool>> seal_backup_password(aws::Client& client, Random& random, DurableStore& bucket, std::string cluster,
                                         std::string app, BackupKey key);
 

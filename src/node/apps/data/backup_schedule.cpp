@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
 
 #include <fmt/format.h>
 
@@ -15,8 +16,9 @@ namespace terrace::node {
 namespace {
 
 constexpr int64_t kSecondsOfHour = 3600;
-constexpr int64_t kCheckIntervalSeconds = kSecondsOfHour * 24 * 7;
-constexpr int64_t kPruneIntervalSeconds = kSecondsOfHour * 24;
+constexpr int64_t kSecondsOfDay = kSecondsOfHour * 24;
+constexpr int64_t kCheckIntervalSeconds = kSecondsOfDay * 7;
+constexpr int64_t kPruneIntervalSeconds = kSecondsOfDay;
 constexpr int64_t kOverdueSeconds = kSecondsOfHour * 3;
 constexpr int64_t kFirstRetrySeconds = 900;  // doubles up to eight hours, because each attempt may pause a service
 
@@ -38,6 +40,34 @@ bool has_earlier_data(const DataView& view, const AppBackup& backup) {
     if (copies.empty()) return !view.ledger.deleted.contains(volume);
     return copies.front()->is_lost() || copies.front()->born > backup.time;
   });
+}
+
+using BackupSeries = std::vector<const AppBackup*>;  // the newest first
+
+// Divides backups into those that may push each other out: of one kind, with the same parts, and of the same database.
+std::vector<BackupSeries> series_of(const DataView& view, const std::vector<const AppBackup*>& backups) {
+  std::map<std::tuple<BackupKind, std::set<std::string>, std::string>, BackupSeries> series;
+  std::string database = "unknown";  // a dump without an identity has that of the next one
+  for (const AppBackup* backup : std::views::reverse(backups)) {
+    const std::optional<BackupPart>& dump = backup->database;
+    if (dump && !dump->identity.empty()) database = dump->identity;
+    if (!has_earlier_data(view, *backup))
+      series[{backup->kind, backup->missing, dump ? database : ""}].push_back(backup);
+  }
+  std::vector<BackupSeries> all;
+  all.reserve(series.size());
+  for (auto& each : series) all.push_back(std::move(each.second));
+  return all;
+}
+
+bool is_first_of(int64_t period, const BackupSeries& series, size_t index) {
+  return index + 1 == series.size() || series[index + 1]->time / period != series[index]->time / period;
+}
+
+// A failed part is tried again with a growing delay, while the others keep their schedule.
+bool needs_backup(const BackupState& state, int64_t now) {
+  if (!state.is_partial) return lacks_backup(state, now) && may_retry(state.backup, now);
+  return lacks_backup(state, now) || (compose::CronLine::parse(state.schedule).ok() && may_retry(state.backup, now));
 }
 
 }  // namespace
@@ -71,19 +101,33 @@ std::vector<const AppBackup*> own_backups(const DataView& view, const std::strin
 std::set<std::string> expired_backups(const DataView& view, const std::string& app, const BackupState& state) {
   std::set<std::string> expired;
   if (!view.stacks.backups || state.check.failures > 0) return expired;
-  std::map<BackupKind, uint64_t> newer;
+  const uint64_t keep = view.stacks.backups->keep;
   const std::vector<const AppBackup*> own = own_backups(view, app, state);
-  for (const AppBackup* backup : std::views::reverse(own)) {
-    if (!has_earlier_data(view, *backup) && newer[backup->kind]++ >= view.stacks.backups->keep)
-      expired.insert(backup->id);
+  for (const BackupSeries& series : series_of(view, own)) {
+    // Nothing ages while no backups are taken.
+    for (size_t i = keep; i < series.size(); ++i) {
+      const int64_t age = series.front()->time - series[i]->time;
+      const int64_t days = (series.front()->time / kSecondsOfDay) - (series[i]->time / kSecondsOfDay);
+      const bool stays = (age < kSecondsOfDay && is_first_of(kSecondsOfHour, series, i)) ||
+                         (std::cmp_less(days, keep) && is_first_of(kSecondsOfDay, series, i));
+      if (!stays) expired.insert(series[i]->id);
+    }
+    // A series of partial backups ends when its fault is fixed.
+    for (const AppBackup* backup : series) {
+      const auto replaces_it = [&](const AppBackup* other) {
+        const auto identity = [](const AppBackup* each) { return each->database.value_or(BackupPart()).identity; };
+        return !other->is_partial() && std::cmp_greater_equal((other->time - backup->time) / kSecondsOfDay, keep) &&
+               (!backup->database || identity(backup) == identity(other));
+      };
+      if (backup->is_partial() && std::ranges::any_of(own, replaces_it)) expired.insert(backup->id);
+    }
   }
   return expired;
 }
 
 std::optional<DataJobKind> due_job(const DataView& view, const std::string& app, const BackupState& state) {
   if (!view.stacks.backups) return std::nullopt;
-  if (lacks_backup(state, view.now) && may_retry(state.backup, view.now) && view.is_settled(app))
-    return DataJobKind::kBackup;
+  if (needs_backup(state, view.now) && view.is_settled(app)) return DataJobKind::kBackup;
   if (view.backups == nullptr || state.key.empty()) return std::nullopt;
   const bool has_waste =
       !state.doomed.empty() && (state.prune.failures > 0 || view.now - state.prune.time >= kPruneIntervalSeconds);
@@ -110,7 +154,7 @@ std::vector<DataProblem> backup_problems(const DataView& view, const std::string
                                     rfc3339(std::chrono::seconds(state.covered)))});
   }
   if (state.check.failures > 0) problems.push_back({app, data_code::kDamaged, state.check.error});
-  // A killed run keeps its lock for half an hour, which costs two attempts.
+  // A run on a lost node keeps its lock for half an hour, which costs two attempts.
   if (state.prune.failures > 2) problems.push_back({app, data_code::kFailed, state.prune.error});
   return problems;
 }

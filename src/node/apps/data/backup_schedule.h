@@ -18,8 +18,8 @@ std::optional<DataJobKind> due_job(const DataView& view, const std::string& app,
 
 // Returns the backups of the application that the cluster's present key has made, the oldest first.
 std::vector<const AppBackup*> own_backups(const DataView& view, const std::string& app, const BackupState& state);
-// Returns the IDs of those beyond the newest `keep` of their kind. There are none while a check fails. Backups of
-// a volume's earlier data don't count, and don't expire.
+// Returns the IDs of all but the newest `keep` of each kind, the first of each hour for a day, and the first of each
+// day for `keep` days. There are none while a check fails. Backups of earlier data don't count, and don't expire.
 std::set<std::string> expired_backups(const DataView& view, const std::string& app, const BackupState& state);
 
 std::vector<DataProblem> backup_problems(const DataView& view, const std::string& app, const BackupState& state);

@@ -42,7 +42,7 @@ Task<Result<RunAccess>> DataAccess::with_password(RunAccess access, std::string 
 }
 
 // The application's own login reaches no other database.
-Task<Result<RunAccess>> DataAccess::database_access(std::string app) {
+Task<Result<RunAccess>> DataAccess::database_access(std::string app, bool dumps) {
   const std::string parameter = secret_parameter(settings_.cluster, app, kDatabaseSecret);
   const Result<std::optional<SecretValue>> stored = co_await read_secret(client_, parameter);
   if (!stored.ok()) co_return access_error(stored.error());
@@ -51,7 +51,14 @@ Task<Result<RunAccess>> DataAccess::database_access(std::string app) {
   Result<std::map<std::string, std::string>> variables = libpq_variables(url->value);
   if (!variables.ok()) co_return fail_with(Error::kRefused, variables.error().message);
   const std::string password = variables->extract("PGPASSWORD").mapped();
-  const RunAccess access{settings_.psql_image.empty() ? kDefaultPsqlImage : settings_.psql_image, *variables};
+  RunAccess access{settings_.psql_image, *variables};
+  if (access.image.empty()) {
+    const std::string host = variables->at("PGHOST");
+    const Result<std::optional<int>> found = co_await find_postgres_version(client_, settings_.cluster, host);
+    if (!found.ok()) co_return access_error(found.error());
+    const std::optional<int>& version = *found;
+    access.image = version ? postgres_image(*version, dumps) : kDefaultPsqlImage;
+  }
   const std::string identity = parameter + " " + url->version;
   co_return co_await with_password(access, identity, password);
 }
@@ -78,7 +85,7 @@ Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSe
 
 Task<Result<RunAccess>> DataAccess::access_for(DataJob job, std::optional<BackupSettings> backups, std::string key) {
   const DataStep::Kind kind = job.step().kind;
-  if (needs_database(kind)) co_return co_await database_access(job.request.app);
+  if (needs_database(kind)) co_return co_await database_access(job.request.app, kind == DataStep::kDump);
   const RunAccess access{backups && !backups->restic_image.empty() ? backups->restic_image : kDefaultResticImage};
   if (!needs_repository(kind)) co_return access;
   if (!backups) co_return fail_with(Error::kRefused, "the cluster has no backups");

@@ -21,7 +21,7 @@ class DataAccess {
   Task<Status<>> remove_secrets();
 
  private:
-  Task<Result<RunAccess>> database_access(std::string app);
+  Task<Result<RunAccess>> database_access(std::string app, bool dumps);
   Task<Result<RunAccess>> repository_access(RunAccess access, BackupSettings backups, std::string app, std::string key);
   // `identity` changes with the password, and is no secret.
   Task<Result<RunAccess>> with_password(RunAccess access, std::string identity, std::string password);

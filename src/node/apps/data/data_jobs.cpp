@@ -34,6 +34,7 @@ constexpr int64_t kRestartGraceSeconds = 60;  // for a service that reports an e
 constexpr int64_t kSteadySeconds = 10;        // a task that crashes also runs for a moment
 constexpr int64_t kCleanupRetrySeconds = 300;
 constexpr size_t kNodesPerAutomaticJob = 4;
+constexpr size_t kDeadRunsKept = 20;
 
 bool is_move(const DataJob& job) {
   return job.request.kind == DataJobKind::kMove;
@@ -71,6 +72,7 @@ void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.since = view.now;
   const auto state = book.apps.find(job.request.app);
   if (state == book.apps.end()) return;
+  if (job.request.kind == DataJobKind::kBackup) state->second.is_partial = job.is_recorded && job.backup.is_partial();
   const std::map<DataJobKind, DataOutcome*> outcomes = {{DataJobKind::kBackup, &state->second.backup},
                                                         {DataJobKind::kCheck, &state->second.check},
                                                         {DataJobKind::kPrune, &state->second.prune}};
@@ -84,6 +86,7 @@ void go_on(const DataView& view, DataBook& book, DataJob& job) {
   job.since = view.now;
   if (++job.next >= job.steps.size()) return end_job(view, book, job);
   const DataStep& step = job.step();
+  if (step.kind == Kind::kRecord && job.backup.is_partial() && !job.backup.has_data()) return end_job(view, book, job);
   if (step.kind == Kind::kStart || step.kind == Kind::kRedeploy) job.stopped.clear();
   if (step.kind == Kind::kRedeploy) job.holds = false;
   if (step.kind == Kind::kLoad || step.kind == Kind::kSwap) job.has_replaced = true;
@@ -124,14 +127,36 @@ void name_backup(const DataView& view, BackupState& state, DataJob& job) {
   state.doomed.insert(backup.id);  // until it is recorded
 }
 
+Result<DataSteps> backup_steps(const DataView& view, DataJob& job) {
+  const std::set<std::string> lost = view.lost_volumes(job.request.app);
+  const std::string why = fmt::format("the lost data of {} must be restored first", fmt::join(lost, ", "));
+  // As after "terrace down": what it has now is not its data.
+  if (!lost.empty() && !view.is_deployed(job.request.app)) return Failure{why};
+  DataSteps steps = TRY(plan_backup(view, job.request.app));
+  if (!lost.empty()) add_error(job, why);
+  job.backup.missing = lost;
+  return steps;
+}
+
+// Returns whether a backup goes on without the part whose step has failed. A restore needs all of its backup.
+bool leaves_part_out(DataJob& job) {
+  const DataStep& step = job.step();
+  const bool is_dump = step.kind == Kind::kDump || step.kind == Kind::kSaveDump;
+  if (job.request.kind != DataJobKind::kBackup || (!is_dump && step.kind != Kind::kSave)) return false;
+  job.backup.missing.insert(step.volumes.begin(), step.volumes.end());
+  if (is_dump) {
+    job.backup.missing.insert(kDatabasePart);
+    job.backup.database.reset();
+  }
+  if (step.kind == Kind::kDump) ++job.next;  // there is no dump to save
+  return true;
+}
+
 Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state, DataJob& job) {
   const std::string& app = job.request.app;
   switch (job.request.kind) {
     case DataJobKind::kBackup:
-      // It would become the newest backup, and in time push out those that have the volume.
-      if (const std::set<std::string> lost = view.lost_volumes(app); !lost.empty())
-        return Failure{fmt::format("the lost data of {} must be restored first", fmt::join(lost, ", "))};
-      return plan_backup(view, app);
+      return backup_steps(view, job);
     case DataJobKind::kRestore:
       if (view.is_deployed(app) || job.request.first.version.empty()) return DataSteps{{Kind::kHold}};
       return DataSteps{{Kind::kCreate}, {Kind::kHold}};
@@ -143,8 +168,7 @@ Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state
     default:
       if (view.backups == nullptr) return Failure{std::string("the backups can't be listed")};
       const std::vector<const AppBackup*> own = own_backups(view, app, state);
-      if (std::ranges::all_of(own, [](const AppBackup* each) { return each->parts.empty() && !each->database; }))
-        return DataSteps();
+      if (std::ranges::none_of(own, &AppBackup::has_data)) return DataSteps();
       return DataSteps{{Kind::kCheck, TRY(any_node(view))}};
   }
 }
@@ -174,9 +198,19 @@ void note_result(const DataView& view, DataBook& book, DataJob& job, const StepR
     job.backup.is_sealed = result.is_sealed;
   }
   if (step.kind == Kind::kSave) job.backup.parts.push_back(saved_part(view, job, result));
-  if (step.kind == Kind::kSaveDump) job.backup.database = {result.snapshot, result.bytes};
+  if (step.kind == Kind::kDump) {
+    job.backup.database = {.snapshot = "", .identity = result.identity};
+    job.backup.warnings = result.warnings;
+  }
+  if (step.kind == Kind::kSaveDump)
+    job.backup.database = {.snapshot = result.snapshot,
+                           .bytes = result.bytes,
+                           .identity = job.backup.database.value_or(BackupPart()).identity};
+  // Those of the backup before a restore are not about the restore.
+  if (job.request.kind != DataJobKind::kRestore || step.kind == Kind::kLoad)
+    job.warnings.insert(job.warnings.end(), result.warnings.begin(), result.warnings.end());
   if (step.kind == Kind::kCopyOut) {
-    job.snapshot = result.snapshot;
+    job.previous_snapshot = std::exchange(job.snapshot, result.snapshot);
     job.copied_since = result.since;
   }
   if (step.kind == Kind::kRecord) {
@@ -298,10 +332,12 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
   go_on(view, book, job);
 }
 
-void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost) {
+void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, StepEffect effect) {
+  const bool is_lost = effect == StepEffect::kUnknown;
   const Kind kind = job.step().kind;
   if (kind == Kind::kDiscard || kind == Kind::kRemove) return go_on(view, book, job);
-  if (kind == Kind::kLoad && !is_lost && job.attempt == 0) job.has_replaced = false;  // PostgreSQL has rolled it back
+  // PostgreSQL has rolled it back.
+  if (kind == Kind::kLoad && effect == StepEffect::kNone && job.attempt == 0) job.has_replaced = false;
   const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !(is_move(job) && job.holds);
   if (is_worth_repeating ||
       ((is_lost || kind == Kind::kSwap) && must_be_finished(job) && view.node_of(job.step().instance) != nullptr)) {
@@ -311,12 +347,19 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
     return;
   }
   add_error(job, job.step().is_run() ? fmt::format("{} failed: {}", step_text(job), why) : why);
+  if (leaves_part_out(job)) return go_on(view, book, job);
   const DataSteps cleanup = steps_after_failure(view, job);
   job.steps.resize(job.next + 1);
   job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
   if (kind != Kind::kSwap) job.stopped.clear();
   job.holds = kind == Kind::kStart || kind == Kind::kSwap;
   go_on(view, book, job);
+}
+
+void note_dead_run(DataBook& book, const Run& run) {
+  std::vector<std::string>& runs = book.apps[run.app].dead_runs;
+  if (runs.size() >= kDeadRunsKept) runs.erase(runs.begin());
+  runs.push_back(run.id);
 }
 
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service) {

@@ -24,15 +24,23 @@ struct StepResult {
   uint64_t pause = 0;
   std::string key = {};
   bool is_sealed = false;
+  std::string identity = {};  // of the dumped database
+  std::vector<std::string> warnings = {};
 };
+
+// What a failed step has done.
+enum class StepEffect : uint8_t { kNone, kUnknown, kPartial };
 
 // Begins the requested jobs, by their IDs, and those that are due. Forgets what is over.
 void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book);
 
 // `job` is one of the book's. It stays at its step while no node is ready for the next ones.
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result);
-// `why` is a sentence without its capital and its period. With `is_lost`, it is unknown what the step's run has done.
-void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, bool is_lost = false);
+// `why` is a sentence without its capital and its period.
+void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why,
+               StepEffect effect = StepEffect::kNone);
+// Remembers a run whose exit code was seen, so that later runs may remove its lock.
+void note_dead_run(DataBook& book, const Run& run);
 
 // Returns the spec that stops a service for its application's job, or starts it again, if either is due. `job` may be
 // null.

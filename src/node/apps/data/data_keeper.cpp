@@ -24,6 +24,11 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
   return found == book.jobs.end() ? nullptr : &*found;
 }
 
+StepEffect effect_of(const Error& error, const Run* run) {
+  if (error.code == Error::kInterrupted) return StepEffect::kUnknown;
+  return run != nullptr && run->exit_code == kPartlyLoaded ? StepEffect::kPartial : StepEffect::kNone;
+}
+
 }  // namespace
 
 DataView DataKeeper::view() const {
@@ -166,7 +171,9 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
     if (!progress.ok() && progress.error().code == Error::kConflict) {
       warnings_.check("a step of " + job.request.app, progress);
     } else if (!progress.ok()) {
-      fail_step(view(), book, job, progress.error().message, progress.error().code == Error::kInterrupted);
+      const Run* run = booked_run(job);
+      if (run != nullptr && run->exit_code) note_dead_run(book, *run);
+      fail_step(view(), book, job, progress.error().message, effect_of(progress.error(), run));
     } else if (const std::optional<StepResult>& result = *progress) {
       finish_step(view(), book, job, *result);
     }

@@ -72,7 +72,7 @@ class DataKeeper final : public DataRuns {
   Task<Progress> change_request(DataJob job);
   // Starts `work` at the first call for the job's present attempt, and returns its outcome once it has one.
   Progress in_background(const DataJob& job, const std::function<Task<Result<StepResult>>()>& work);
-  Task<Result<StepResult>> prepare(std::string app, std::string bucket);
+  Task<Result<StepResult>> prepare(std::string app, std::string bucket, bool checks);
   Task<Result<StepResult>> record(AppBackup backup, std::string bucket);
   Task<Result<StepResult>> expire(std::string app, std::set<std::string> ids, std::string bucket);
 

@@ -38,13 +38,33 @@ DataJobReport job_report(const DataJob& job) {
   if (job.is_recorded) report.backup = job.backup.id;
   if (job.request.source) report.source = job.request.source->id;
   report.has_replaced = job.has_replaced;
+  report.scope = job.request.scope;
+  report.warnings = job.warnings;
   if (job.request.kind == DataJobKind::kMove && job.request.volume.empty()) report.instances = {job.request.instance};
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
+  report.is_starting = job.has_replaced && job.step().kind == DataStep::kRedeploy;
   report.instances = {job.request.instance, job.from};
   for (size_t i = job.next; i < job.steps.size(); ++i) report.instances.insert(job.steps[i].instance);
   report.instances.erase("");
   return report;
+}
+
+// Warns of the services that an active job keeps from serving, and lets the job say why they don't start.
+void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) {
+  std::string why;
+  for (ServiceView& service : app.services) {
+    if (service.phase == ServicePhase::kIdle) continue;
+    if (job.stopped.contains(service.name) || (job.awaited.contains(service.name) && service.running == 0)) {
+      service.warnings[warning_code::kStopped] =
+          fmt::format("{} is stopped for a {}. {}.", service.name, to_string(job.request.kind), report.doing);
+    } else if (report.is_starting) {
+      service.warnings[warning_code::kStopped] = "It is starting again after a restore.";
+    }
+    if (report.is_starting && why.empty() && !service.why.empty())
+      why = fmt::format(" ({}: {})", service.name, service.why);
+  }
+  report.doing += why;
 }
 
 }  // namespace
@@ -72,21 +92,16 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
     std::ranges::move(backup_problems(view, app, state), std::back_inserter(data.problems));
     const std::vector<const AppBackup*> own = own_backups(view, app, state);
     if (!own.empty() && std::ranges::none_of(own, &AppBackup::is_sealed)) data.unsealed.insert(app);
-    for (const AppBackup* backup : own) data.last_backups[app] = std::max(data.last_backups[app], backup->time);
+    for (const AppBackup* backup : own) {
+      if (!backup->is_partial()) data.last_backups[app] = backup->time;
+    }
+    if (!own.empty() && !own.back()->warnings.empty() && view.is_deployed(app))
+      data.backup_warnings[app] = own.back()->warnings;
   }
   for (const DataJob& job : book.jobs) {
     if (job.is_active() || !job.is_automatic) data.jobs.push_back(job_report(job));
     const auto app = std::ranges::find(report.applications, job.request.app, &AppReport::name);
-    if (app == report.applications.end()) continue;
-    for (ServiceView& service : app->services) {
-      // After a restore, it also waits for the migrations.
-      const bool is_restored = job.has_replaced && service.phase != ServicePhase::kDone && service.desired > 0;
-      const bool is_awaited =
-          job.is_active() && (is_restored || job.awaited.contains(service.name)) && service.running == 0;
-      if ((job.stopped.contains(service.name) || is_awaited) && service.phase != ServicePhase::kIdle)
-        service.warnings[warning_code::kStopped] = fmt::format("{} is stopped for a {}. {}.", service.name,
-                                                               to_string(job.request.kind), data.jobs.back().doing);
-    }
+    if (app != report.applications.end() && job.is_active()) explain_stopped(*app, job, data.jobs.back());
   }
 }
 

@@ -69,7 +69,10 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       return {{"TAG", job.backup.id}, {"MAX_PAUSE", std::to_string(view.stacks.backups.value().max_pause)}};
     case DataStep::kCopyOut:
     case DataStep::kCopyIn:
-      return {{"SNAPSHOT", job.snapshot}, {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
+      // After a failed attempt, nobody knows what the node has.
+      return {{"SNAPSHOT", job.snapshot},
+              {"PREVIOUS", job.attempt == 0 ? job.previous_snapshot : ""},
+              {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
     case DataStep::kFetch:
     case DataStep::kFetchDump:
       for (const std::string& volume : step.volumes) {
@@ -110,6 +113,8 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
       {"Hostname", run_of(job).id}};
   access.environment.merge(script_variables(view, book, job));
   access.environment["NODE"] = step.instance;
+  if (book.apps.contains(job.request.app))
+    access.environment["DEAD_RUNS"] = joined(book.apps.at(job.request.app).dead_runs, " ");
   for (const auto& [name, value] : access.environment) container["Env"].push_back(name + "=" + value);
   if (is_postgres) container["CapabilityDrop"] = Json::array({"ALL"});
   if (step.kind == DataStep::kSave) container["Labels"][kPauseLabel] = access.environment["MAX_PAUSE"];
@@ -133,6 +138,17 @@ std::string cause_in(const std::vector<LogLine>& lines, const std::string& other
   }
   if (causes.empty()) return lines.empty() ? otherwise : otherwise + ": " + one_line(lines.back().text);
   return causes.size() == 1 ? causes.back() : fmt::format("{} ({})", causes.back(), causes.front());
+}
+
+Result<StepResult> read_postgres_output(const std::vector<LogLine>& lines) {
+  static const RE2 kDatabaseResult(R"(result identity=(\S*))"), kWarning("Warning: (.*)");
+  StepResult result;
+  if (lines.empty() || !RE2::FullMatch(lines.back().text, kDatabaseResult, &result.identity))
+    return Failure{std::string("its result can't be read from the node")};
+  for (const LogLine& line : lines) {
+    if (std::string text; RE2::FullMatch(line.text, kWarning, &text)) result.warnings.push_back(one_line(text));
+  }
+  return result;
 }
 
 }  // namespace
@@ -194,6 +210,7 @@ bool has_pulled(const Run& run) {
 
 Result<StepResult> read_run_output(const DataStep& step, const Run& run, const std::vector<LogLine>& lines) {
   if (run.state != RunState::kSucceeded) return Failure{cause_in(lines, run.why)};
+  if (step.kind == DataStep::kDump || step.kind == DataStep::kLoad) return read_postgres_output(lines);
   static const RE2 kResult(R"(result snapshot=([0-9a-f]{8,64}) kib=(\d+) since=(\d+) pause=(\d+))");
   StepResult result;
   const bool saves =

@@ -11,6 +11,8 @@
 namespace terrace::node {
 
 inline constexpr const char* kDefaultResticImage = "ghcr.io/restic/restic:0.18.1";
+// The exit code of a load that has failed outside of a transaction.
+inline constexpr int kPartlyLoaded = 70;
 
 // What a run needs beyond its job.
 struct RunAccess {

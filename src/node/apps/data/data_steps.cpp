@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "base/try.h"
 #include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_keeper.h"
@@ -54,7 +55,7 @@ DataKeeper::Progress DataKeeper::in_background(const DataJob& job,
   return *outcome;
 }
 
-Task<Result<StepResult>> DataKeeper::prepare(std::string app, std::string bucket) {
+Task<Result<StepResult>> DataKeeper::prepare(std::string app, std::string bucket, bool checks) {
   // A restore may have copied backups from another bucket.
   const Status<> listed = co_await index_.read(bucket);
   if (!listed.ok() && listed.error().code == Error::kNotFound)
@@ -66,7 +67,14 @@ Task<Result<StepResult>> DataKeeper::prepare(std::string app, std::string bucket
   const Result<bool> is_sealed =
       co_await seal_backup_password(parts_.client, parts_.random, store, parts_.settings.cluster, app, *key);
   if (!is_sealed.ok()) co_return Failure{is_sealed.error()};
-  co_return StepResult{.key = key->id(), .is_sealed = *is_sealed};
+  StepResult result{.key = key->id(), .is_sealed = *is_sealed};
+  if (!checks) co_return result;
+  const Result<std::vector<std::string>> unread = co_await check_backup_objects(store, app, *key);
+  if (!unread.ok()) co_return Failure{sentences_of(unread.error())};
+  if (!unread->empty())
+    result.warnings.push_back(fmt::format(
+        "These backups were not read, because the cluster's present key has not made them: {}.", joined(*unread)));
+  co_return result;
 }
 
 Task<Result<StepResult>> DataKeeper::record(AppBackup backup, std::string bucket) {
@@ -86,9 +94,13 @@ Task<Result<StepResult>> DataKeeper::record(AppBackup backup, std::string bucket
   const std::optional<std::string>& password = *found;
   if (!password) co_return Failure{std::string("the cluster's key has changed during the backup")};
   BucketStore store(parts_.client, bucket);
+  StepResult result;
+  for (const std::string& key : app->missing_secrets)
+    result.warnings.push_back(
+        backup.warnings.emplace_back("The secret " + key + " is not saved: its parameter is gone."));
   CO_TRY(co_await record_backup(store, parts_.random, backup, *app, *password));
   (void)co_await index_.read(bucket);  // or else within a minute
-  co_return StepResult();
+  co_return result;
 }
 
 Task<Result<StepResult>> DataKeeper::expire(std::string app, std::set<std::string> ids, std::string bucket) {
@@ -155,17 +167,18 @@ Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
   }
   // A request that has waited for the restore keeps its ID, for the command that waits for it.
   if (kind != DataStep::kRedeploy || has_begun) {
-    const bool is_new = std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0;
     const AppTarget target = kind == DataStep::kCreate || record == nullptr ? job.request.first : record->target;
     desired.request = id;
     desired.version = target.version;
-    desired.scales = is_new && kind == DataStep::kRedeploy ? job.request.scales : target.scales;
+    desired.scales = target.scales;
     desired.restarts = target.restarts;
     desired.is_removed = kind == DataStep::kRemove;
     desired.looks_up = false;
     desired.who = "restore";
     desired.time = rfc3339(parts_.loop.clock().wall());
   }
+  if (kind == DataStep::kRedeploy && std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0)
+    desired.scales = job.request.scales;
   desired.migrates = kind == DataStep::kRedeploy;
   desired.job = id;
   const Status<> written = co_await parts_.desired.write(app, desired);
@@ -183,7 +196,7 @@ Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying
     case DataStep::kPrepare:
       if (job.request.kind == DataJobKind::kBackup && !view().is_settled(app))
         co_return wait_for(false, waited, "a deploy of the application has not ended");
-      co_return in_background(job, [&] { return prepare(app, bucket); });
+      co_return in_background(job, [&] { return prepare(app, bucket, job.request.kind == DataJobKind::kCheck); });
     case DataStep::kRecord:
       co_return in_background(job, [&] { return record(job.backup, bucket); });
     case DataStep::kExpire:

@@ -60,7 +60,7 @@ class RestorePlacement {
     if (obstacle.kind == Obstacle::kNoNode || obstacle.may_pass) return fail_with(kLacksNode, obstacle.why);
     if (obstacle.kind == Obstacle::kConflict)
       return Failure{obstacle.why + (obstacle.command.empty() ? "" : fmt::format(". Run \"{}\"", obstacle.command))};
-    return Failure{fmt::format("this backup does not have {}: {}. Restore that one, or first run \"{}\"",
+    return Failure{fmt::format("this restore does not have {}: {}. Restore that one, or first run \"{}\"",
                                fmt::join(obstacle.volumes, ", "), obstacle.why,
                                create_command(app_, obstacle.volumes))};
   }
@@ -182,6 +182,17 @@ class RestorePlacement {
   DataSteps steps_;
 };
 
+// Another restore may have come first, and the services may have written since.
+Status<> check_still_lost(const DataView& view, const std::string& app, const RestoredCopies& copies) {
+  for (const RestoredCopy& copy : copies) {
+    for (const VolumeCopy* present : copies_of(view.ledger, app, copy.name)) {
+      if (present->id == copy.id && present->is_live() && !present->is_empty)
+        return Failure{"the volume " + copy.name + " is no longer lost"};
+    }
+  }
+  return {};
+}
+
 void add_as(DataSteps& steps, const DataSteps& places, DataStep::Kind kind) {
   for (DataStep step : places) {
     step.kind = kind;
@@ -197,6 +208,7 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   if (!view.is_deployed(app)) return Failure{app + " is not deployed"};
   if (source.database && !view.has_database(app)) return Failure{app + " has no database"};
   RestoredCopies copies = TRY(requested_copies(view, request, source));
+  if (request.scope.is_for_lost) TRY(check_still_lost(view, app, copies));
   const DataSteps fetches = TRY(RestorePlacement(view, app, source, std::move(copies)).run());
   DataSteps steps;
   for (const DataStep& fetch : fetches) {

@@ -22,10 +22,19 @@ Task<Result<StepResult>> fetch_run_result(Loop& loop, DockerEngine& docker, Data
     const std::set<std::string> ready = ready_nodes();
     const LogResponse output = co_await read_swarm_logs(docker, query, ready);
     result = read_run_output(step, run, output.lines);
-    if (result.ok() || run.state != RunState::kSucceeded || output.error.empty()) co_return result;
-    if (loop.clock().monotonic() >= deadline) co_return Failure{result.error().message + ": " + output.error};
-    co_await loop.sleep(kRunOutputPause);
+    if (result.ok() || run.state != RunState::kSucceeded) co_return result;
+    if (!output.error.empty() && loop.clock().monotonic() < deadline) {
+      co_await loop.sleep(kRunOutputPause);
+      continue;
+    }
+    // The exit code shows that the database was dumped or replaced.
+    if (needs_database(step.kind)) break;
+    co_return Failure{result.error().message + (output.error.empty() ? "" : ": " + output.error)};
   }
+  StepResult unread;
+  unread.warnings.emplace_back(
+      "It is unknown whether a part of the database was left out: the node's log can't be read.");
+  co_return unread;
 }
 
 }  // namespace terrace::node

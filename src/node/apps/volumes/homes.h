@@ -1,4 +1,4 @@
-// Translates between the ledger's copies and its homes, so that old and new agents can lead in turn during a roll.
+// Converts the ledger to and from the format of version 0.2, so that old and new agents can lead in turn.
 #pragma once
 
 #include <vector>

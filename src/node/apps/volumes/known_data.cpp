@@ -1,6 +1,7 @@
 #include "node/apps/volumes/known_data.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -23,7 +24,22 @@ Obstacle backed_up_data(const VolumeCopy& copy, const AppBackup& backup, const s
           fmt::format("{} {}, and the backup {}{} has {}", copy.name, fate, backup.id,
                       is_own ? "" : " of " + backup.app, id.empty() ? "its data" : "the data that a restore replaced"),
           {copy.name},
-          "terrace apps restore " + backup.app + id};
+          "terrace apps restore " + backup.app + id + (is_own && copy.is_lost() ? " -lost" : "")};
+}
+
+// A partial backup may lack the first copy of a volume, and have another.
+std::optional<Obstacle> backed_up_replica(const AppBackups& backups, const VolumeCopy& copy, int64_t deleted) {
+  if (!backups.contains(copy.app)) return std::nullopt;
+  for (const AppBackup& backup : std::views::reverse(backups.at(copy.app))) {
+    const std::vector<BackedUpCopy> saved = copies_in(backup, copy.name);
+    if (saved.empty() || backup.time <= deleted) continue;
+    return Obstacle{Obstacle::kMissingData,
+                    fmt::format("{} is on no node, and the backup {} has only a further replica's copy, which a "
+                                "restore takes with -node={}",
+                                copy.name, backup.id, saved.front().part->instance),
+                    {copy.name}};
+  }
+  return std::nullopt;
 }
 
 // Returns whether the user had the copy at this path, also under an earlier name of the service. A copy that it no
@@ -79,9 +95,9 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
     if (view.backups == nullptr) return unknown_backups(volume);
     const VolumeCopy copy{user.app, volume, ""};
     const AppBackup* backup = view.backup_for(copy);
-    const auto deleted = ledger.deleted.find(volume);
-    if (backup != nullptr && (deleted == ledger.deleted.end() || deleted->second < backup->time))
-      return backed_up_data(copy, *backup, "is on no node");
+    const int64_t deleted = ledger.deleted.contains(volume) ? ledger.deleted.at(volume) : -1;
+    if (backup != nullptr && deleted < backup->time) return backed_up_data(copy, *backup, "is on no node");
+    if (std::optional<Obstacle> replica = backed_up_replica(*view.backups, copy, deleted)) return replica;
   }
   for (const auto& [path, name] : user.mounts) {
     const std::string before =

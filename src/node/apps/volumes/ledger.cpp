@@ -85,7 +85,8 @@ void compare_copy(const VolumeView& view, VolumeCopy& copy, const NodeVolume* re
                                    copy.app, copy.instance);
     // Later backups have the new volume.
     if (const AppBackup* backup = view.backup_for(copy))
-      loss += fmt::format(" \"terrace apps restore {} {}\" restores that.", backup->app, backup->id);
+      loss +=
+          fmt::format(" \"terrace apps restore {} {} -volume={}\" restores that.", backup->app, backup->id, copy.name);
     copy.identity = real->identity;
     copy.born = view.now;
     note_loss(view, copy, std::move(loss));

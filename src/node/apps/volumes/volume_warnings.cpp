@@ -18,9 +18,8 @@ void explain_obstacle(ServiceView& service, const VolumeLedger& ledger, const st
   const bool is_missing = obstacle.kind == Obstacle::kMissingData;
   const char* code = is_missing ? warning_code::kVolumeLost : warning_code::kUnplaced;
   std::string advice = obstacle.command.empty() ? "" : fmt::format(" Run \"{}\".", obstacle.command);
-  if (is_missing)
-    advice = fmt::format(R"( To restore the data, run "{}". To go on without it, run "{}".)", obstacle.command,
-                         create_command(app, obstacle.volumes));
+  if (is_missing && !advice.empty()) advice = fmt::format(R"( To restore the data, run "{}".)", obstacle.command);
+  if (is_missing) advice += fmt::format(R"( To go on without it, run "{}".)", create_command(app, obstacle.volumes));
   for (const VolumeCopy& copy : ledger.copies) {
     if (is_missing && copy.is_found && obstacle.volumes.contains(copy.name))
       advice += fmt::format(" The tasks then get the copy of {} that is still on {}.", copy.name, copy.instance);

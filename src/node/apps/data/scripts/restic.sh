@@ -3,7 +3,9 @@
 # The swarm leader reads the last line of a run that succeeds. It needs restic 0.18 and BusyBox.
 set -eu
 exec 2>&1
+export LC_ALL=C # names are bytes
 stage=.terrace-restore
+reread=false
 
 fail() {
   echo "Fatal: $*"
@@ -14,7 +16,19 @@ fail() {
 save() {
   tag=$1 folder=$2
   shift 2
-  "$@" restic backup --tag "$tag" --host "$NODE" --exclude "/volumes/*/$stage" "$folder" >/tmp/saved 2>&1
+  "$@" restic backup --tag "$tag" --host "$NODE" --force=$reread --exclude "/volumes/*/$stage" "$folder" \
+    >/tmp/saved 2>&1
+}
+
+# Removes the locks that are 30 minutes old. Removes the others if all of them belong to DEAD_RUNS.
+unlock() {
+  restic unlock || return
+  locks=$(restic list locks --no-lock --quiet) || return
+  for lock in $locks; do
+    run=$(restic cat lock --no-lock --quiet "$lock" | sed -n 's/.*"hostname": *"\([^"]*\)".*/\1/p')
+    case " ${DEAD_RUNS:-} " in *" ${run:-unknown} "*) ;; *) return 0 ;; esac
+  done
+  [ -z "$locks" ] || restic unlock --remove-all
 }
 
 # first_save TAG FOLDER [CODE]: also creates the repository. CODE is another exit code that counts as a success.
@@ -23,10 +37,11 @@ first_save() {
   save "$1" "$2" || status=$?
   case $status in
     10) restic init ;;
-    11) restic unlock ;; # of a run that was killed over 30 minutes ago
+    11) unlock ;;
   esac
   case $status in 10 | 11) status=0 && save "$1" "$2" || status=$? ;; esac
   cat /tmp/saved
+  [ "$status" != 11 ] || fail "another restic has locked the repository. The lock ends 30 minutes after its process"
   [ "$status" = 0 ] || [ "$status" = "${3:-0}" ] || exit "$status"
 }
 
@@ -37,10 +52,17 @@ draft() {
   first_save draft /volumes 3
 }
 
-# A file that has changed since the draft began may change again and keep its time. These must be compared by content.
+# A file that has changed since the draft began may change again and keep its time. This makes restic read it.
 touch_recent_files() {
   touch -d "@$SINCE" /tmp/since
-  find /volumes -type f -newer /tmp/since -exec touch -c "$@" {} +
+  find /volumes -type f -newer /tmp/since -exec touch -c -a {} +
+}
+
+# changed_between FILE FILE: prints a file that was changed after the first was, and before the second. A program can
+# give a file any mtime, so only ctime tells.
+changed_between() {
+  find /volumes -cmin "-$((MAX_PAUSE / 60 + 10))" -exec stat -c '%z|%n' {} + 2>/dev/null |
+    awk -F '|' -v from="$(stat -c %z "$1")" -v to="$(stat -c %z "$2")" '$1 > from && $1 <= to { print $2; exit }'
 }
 
 result() {
@@ -56,11 +78,12 @@ save_during_pause() {
   echo pause
   for _ in $(seq 300); do [ -n "$paused" ] || sleep 0.1; done
   [ -n "$paused" ] || fail "the node's agent did not pause the volumes' writers. If it is an older one, roll the workers"
-  touch /tmp/paused
   status=0
-  touch_recent_files -a >/tmp/saved 2>&1 && save "$TAG" /volumes timeout "$MAX_PAUSE" || status=$?
+  touch_recent_files >/tmp/saved 2>&1 || status=$?
+  touch /tmp/paused
+  [ "$status" != 0 ] || save "$TAG" /volumes timeout "$MAX_PAUSE" || status=$?
   touch /tmp/ended
-  written=$(find /volumes -newer /tmp/paused ! -newer /tmp/ended 2>/dev/null | head -n 1)
+  written=$(changed_between /tmp/paused /tmp/ended)
   echo resume
   paused_for=$(($(date +%s) - paused + 1))
   cat /tmp/saved
@@ -72,6 +95,39 @@ save_during_pause() {
 
 restore() {
   restic restore --no-lock --verify --sparse --exclude-xattr security.selinux "$@"
+}
+
+erase() {
+  find /volumes -mindepth 2 -maxdepth 2 -exec rm -rf {} +
+}
+
+# with_changed LETTERS COMMAND...: passes the paths that have one of these letters in the output of "restic diff".
+with_changed() {
+  letters=$1
+  shift
+  sed -n "s|/\$||; s|^[$letters][MU? ]* \(/volumes/[^/]*/\)|\1|p" /tmp/changes >/tmp/paths
+  tr '\n' '\0' </tmp/paths | xargs -0 -r "$@"
+}
+
+# restic takes a file with the right size and time for right. This leaves them only to the files that were verified as a
+# part of PREVIOUS, and have the same content in SNAPSHOT. Without PREVIOUS, no file is trusted.
+distrust_files() {
+  if [ -z "${PREVIOUS:-}" ]; then
+    erase
+    return
+  fi
+  # It skips a folder that it can't read, and exits with 0.
+  if ! restic diff --no-lock --metadata "$PREVIOUS" "$SNAPSHOT" >/tmp/changes 2>/tmp/errors ||
+    grep -q '^error' /tmp/errors; then
+    fail "the two copies can't be compared: $(head -n 1 /tmp/errors)"
+  fi
+  # restic creates links and special files anew anyway. A name with a line break can't be found in its output.
+  find /volumes -mindepth 2 \( -name "$(printf '*\n*')" -o ! -type f ! -type d \) -prune -exec rm -rf {} +
+  with_changed T rm -rf
+  # It can't update a file that has several names. Some of these paths are gone by now.
+  # shellcheck disable=SC2016
+  with_changed MU sh -c 'find "$@" -maxdepth 0 -type f -links +1 -delete 2>/dev/null || true' sh
+  with_changed M touch -c
 }
 
 discard() {
@@ -118,15 +174,16 @@ case $1 in
     ;;
   copy-out)
     if [ -z "$SINCE" ]; then
+      reread=true # an earlier snapshot may lack a write that changed no time
       draft
     else
-      touch_recent_files -a
+      touch_recent_files
       first_save draft /volumes
     fi
     result /volumes
     ;;
   copy-in)
-    touch_recent_files -d @1
+    distrust_files
     restore "$SNAPSHOT:/volumes" --target /volumes --delete --overwrite if-changed
     sync -f /volumes/*
     ;;
@@ -146,7 +203,7 @@ case $1 in
     ;;
   swap) for volume in /volumes/*; do swap "$volume"; done ;;
   discard) discard ;;
-  erase) find /volumes -mindepth 2 -maxdepth 2 -exec rm -rf {} + ;;
+  erase) erase ;;
   check)
     restic list snapshots --no-lock >/tmp/snapshots || { cat /tmp/snapshots && exit 1; }
     for id in $SNAPSHOTS; do
@@ -157,7 +214,7 @@ case $1 in
   forget)
     set --
     for tag in $TAGS; do set -- "$@" --tag "$tag"; done
-    restic unlock || exit $(($? == 10 ? 0 : 1)) # 10: there is no repository
+    unlock || exit $(($? == 10 ? 0 : 1)) # 10: there is no repository
     restic forget --quiet --unsafe-allow-remove-all "$@"
     restic prune --quiet
     ;;

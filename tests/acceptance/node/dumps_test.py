@@ -1,0 +1,182 @@
+"""Dumps and loads what applications have, with postgres.sh, as the application's login, on each PostgreSQL version."""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+import data_scripts
+import missing
+
+VERSIONS = (15, 16, 17, 18)
+NOBODY = 65534
+PARTLY_LOADED = 70
+ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, n int); INSERT INTO orders (n) VALUES (1);"
+
+
+def prefix(version: int) -> pathlib.Path:
+    """tools/test-programs installs them."""
+    return (data_scripts.PROGRAMS / ("postgres" if version == 17 else f"postgres-{version}")).resolve().parents[1]
+
+
+class Dumps(unittest.TestCase):
+    version = 17
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.server = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="dumps-")))
+        os.chown(cls.server, NOBODY, NOBODY)
+        cls.control("init", "-o", "--no-sync --auth=trust --username=admin --encoding=UTF8")
+        few_locks = "-c max_connections=10 -c max_locks_per_transaction=10"
+        cls.control("start", "-l", "log", "-o", f"-k {cls.server} -h '' -c fsync=off {few_locks}")
+        cls.addClassCleanup(cls.control, "stop", "-m", "immediate")
+
+    @classmethod
+    def control(cls, *words: str) -> None:
+        command = [prefix(cls.version) / "bin/pg_ctl", "--silent", "--timeout=600", "--pgdata=data", *words]
+        subprocess.run(command, cwd=cls.server, user=NOBODY, group=NOBODY, check=True)
+
+    def setUp(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dumps-")))
+        self.node = data_scripts.Node(folder, "postgres.sh", self.server)
+        self.sql("CREATE ROLE reports LOGIN", "admin", "postgres")
+        self.addCleanup(self.sql, "DROP ROLE IF EXISTS reports", "admin", "postgres")
+        self.create("shop")
+
+    def create(self, app: str) -> None:
+        script = f"""CREATE ROLE "{app}"; CREATE ROLE "{app}_a" LOGIN IN ROLE "{app}";
+            ALTER ROLE "{app}_a" SET role = '{app}'; CREATE DATABASE "{app}" OWNER "{app}";"""
+        self.sql(script, "admin", "postgres")
+        self.addCleanup(self.sql, f'DROP DATABASE "{app}"; DROP ROLE "{app}_a", "{app}"', "admin", "postgres")
+
+    def sql(self, text: str, user: str = "", app: str = "shop") -> str:
+        psql = [prefix(self.version) / "bin/psql", "-XqAt", "-vON_ERROR_STOP=1", "-h", self.server]
+        return subprocess.check_output([*psql, app, user or f"{app}_a"], input=text, text=True).strip()
+
+    def step(self, step: str, app: str = "shop", expect: int = 0, client: int = 0) -> list[str]:
+        """Uses the client of postgres_image(). Returns what the warnings are about."""
+        client = client or (self.version if step == "dump" else max(self.version, 17))
+        run = self.node.start(step, prefix(client), PGHOST="/shared", PGUSER=f"{app}_a", PGDATABASE=app)
+        self.output = run.communicate()[0]
+        self.assertEqual(run.returncode, expect, self.output)
+        return [line.rpartition(": ")[2][:-1] for line in self.output.splitlines() if line.startswith("Warning: ")]
+
+    def load_over_later_data(self) -> list[str]:
+        self.sql("UPDATE orders SET n = 2; CREATE TABLE later ()")
+        warnings = self.step("load")
+        self.assertEqual(self.sql("SELECT n, to_regclass('later') FROM orders"), "1|")
+        return warnings
+
+    def test_a_dump_of_the_last_release_with_an_own_public_schema(self) -> None:
+        line = "SET transaction_timeout = 0;"
+        self.sql(f"DROP SCHEMA public; CREATE SCHEMA public; {ORDERS} CREATE TABLE lines AS SELECT '{line}' AS line")
+        self.sql("CREATE EXTENSION citext; CREATE TABLE files AS SELECT lo_from_bytea(0, 'a') AS id, 'A'::citext")
+        self.assertEqual(self.step("dump", client=max(self.version, 17)), [])
+        self.assertRegex(self.output, r"result identity=\d+-\d+\n$")
+        self.assertEqual(self.load_over_later_data(), [])
+        self.assertEqual(self.sql("SELECT line, lo_get(id), citext = 'a' FROM lines, files"), f"{line}|\\x61|t")
+
+    def test_grants_and_settings_also_reach_another_application(self) -> None:
+        self.sql(f"""CREATE SCHEMA "My App"; ALTER DATABASE shop SET search_path = "My App"; SET search_path = "My App";
+            GRANT USAGE ON SCHEMA "My App" TO reports; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO reports;
+            {ORDERS}""")
+        self.step("dump")
+        self.create("my-copy")
+        for app in "shop", "my-copy":
+            self.assertEqual(self.step("load", app), [])
+            self.sql("CREATE TABLE added AS SELECT 2 AS m", app=app)
+            self.assertEqual(self.sql("SELECT n, m FROM orders, added", "reports", app), "1|2")
+            self.sql("DROP OWNED BY reports", "admin", app)
+        self.sql("DROP ROLE reports", "admin")
+        self.assertEqual(self.load_over_later_data(), ['role "reports" does not exist'])
+
+    def test_what_the_administrator_owns_stays_and_is_named_at_the_backup(self) -> None:
+        self.sql(f"DROP SCHEMA public; CREATE SCHEMA public; CREATE SCHEMA more; {ORDERS}")
+        # As spatial_ref_sys of PostGIS, units belongs to an extension, and its rows are dumped.
+        script = """CREATE EXTENSION pageinspect; CREATE TABLE units AS SELECT 1 AS n;
+            ALTER EXTENSION pageinspect ADD TABLE units; UPDATE pg_extension SET extcondition = '{""}',
+              extconfig = ARRAY['units'::regclass::oid] WHERE extname = 'pageinspect';
+            CREATE TABLE more."Audit *" (n int PRIMARY KEY); CREATE TABLE rates (n int PRIMARY KEY);
+            INSERT INTO rates VALUES (1); GRANT SELECT ON rates, units TO shop"""
+        self.sql(script, "admin")
+        self.assertEqual(self.step("dump"), ['more."Audit *"', "public.rates", "pageinspect"])
+        self.sql("UPDATE rates SET n = 2", "admin")
+        self.assertEqual(self.load_over_later_data(), ["public.rates"])
+        self.assertEqual(self.sql("SELECT * FROM rates, units"), "2|1")
+
+        self.create("other")
+        self.step("load", "other", expect=1)
+        self.sql("CREATE EXTENSION pageinspect", "admin", "other")
+        self.step("load", "other")
+        self.assertEqual(self.sql("SELECT orders.n, rates.n FROM orders, rates", app="other"), "1|1")
+
+        self.sql("ALTER TABLE rates OWNER TO shop", "admin")
+        self.assertEqual(self.step("load"), [])
+        self.assertEqual(self.sql("SELECT n, to_regclass('rates_pkey') FROM rates"), "1|rates_pkey")
+
+    def test_what_depends_on_the_application_stops_a_load_and_is_named_at_the_backup(self) -> None:
+        self.sql(f"""{ORDERS} CREATE TYPE mood AS ENUM (); CREATE CAST (text AS mood) WITH INOUT;
+            CREATE EXTENSION citext; CREATE TABLE events (n int) PARTITION BY LIST (n)""")
+        script = """CREATE VIEW a AS TABLE orders; CREATE TABLE b (m mood); CREATE TABLE c PARTITION OF events DEFAULT;
+            CREATE TABLE d (t citext, n int GENERATED ALWAYS AS IDENTITY); GRANT SELECT ON d TO shop;
+            SET client_min_messages = error; CREATE PUBLICATION feed FOR TABLE orders"""
+        self.sql(script, "admin")
+        self.assertEqual(self.step("dump")[-2:], ["rule _RETURN on view a, table b, table c, table d", "feed"])
+        self.sql("DROP VIEW a; DROP TABLE b, d", "admin")
+        self.step("load", expect=1)
+        self.sql("DROP TABLE c", "admin")
+        self.assertIn("feed", self.load_over_later_data())
+
+    def test_no_dump_lacks_rows_that_a_policy_hides(self) -> None:
+        self.sql(f"""{ORDERS} INSERT INTO orders (n) VALUES (7); CREATE POLICY small ON orders USING (n < 5);
+            ALTER TABLE orders ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY""")
+        self.step("dump", expect=1)
+        self.assertIn("BYPASSRLS", self.output)
+        self.sql("ALTER ROLE shop_a BYPASSRLS", "admin")
+        self.step("dump")
+        self.load_over_later_data()
+        self.assertEqual(self.sql("SELECT sum(n) FROM orders", "admin"), "8")
+
+    def cut_dump(self) -> None:
+        dump = self.node.root / "database/database.dump"
+        os.truncate(dump, dump.stat().st_size - 10)
+
+    def test_a_dump_that_is_cut_changes_nothing(self) -> None:
+        self.sql(ORDERS)
+        self.step("dump")
+        self.sql("UPDATE orders SET n = 2")
+        self.cut_dump()
+        self.step("load", expect=1)
+        self.assertEqual(self.sql("SELECT n FROM orders"), "2")
+
+    def test_more_tables_than_a_transaction_can_lock(self) -> None:
+        self.sql("CREATE EXTENSION pageinspect", "admin")
+        columns = "a int PRIMARY KEY, b text UNIQUE, c int UNIQUE"
+        self.sql(ORDERS + "".join(f"CREATE TABLE t{i} ({columns});" for i in range(200)))
+        self.step("dump")
+        self.sql("DROP EXTENSION pageinspect", "admin")
+        self.step("load", expect=1)
+        self.sql("TABLE t0; CREATE EXTENSION pageinspect", "admin")
+        self.load_over_later_data()
+        self.cut_dump()
+        self.step("load", expect=PARTLY_LOADED)
+
+
+class Version15(Dumps):
+    version = 15
+
+
+class Version16(Dumps):
+    version = 16
+
+
+class Version18(Dumps):
+    version = 18
+
+
+if __name__ == "__main__":
+    missing.require_root()
+    if not all((prefix(each) / "bin/psql").exists() for each in VERSIONS):
+        missing.skip_all("PostgreSQL 15 to 18 are not installed")
+    unittest.main()
