@@ -196,6 +196,18 @@ void ModelLeader::hold_services() {
 
 // ---- Jobs -----------------------------------------------------------------------------------------------------------
 
+void ModelLeader::replace_files(const DataJob& job, const RestoredCopy& copy, Mark& mark) {
+  // With -lost, or from a backup without the first copy, the question lists only further replicas' copies. The data of
+  // the single machine must then stay as it is.
+  if (node::copies_in(job.request.source.value(), copy.source).front().number > 1 ||
+      (job.request.scope.is_for_lost && copy.number > 1)) {
+    mark = {};
+    return judge_.touch("a restore", copy.name, mark, true);
+  }
+  judge_.rewind(copy.name, mark = snapshots.at(copy.snapshot).marks.at(copy.source));
+  judge_.expect(copy.name, snapshots.at(copy.snapshot).lines.at(copy.source));
+}
+
 ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
   if (!TRY(node::may_run(view(), job))) return done_if(false);
   const DataStep& step = job.step();
@@ -212,11 +224,8 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
       snapshots[id].marks[volume] = mark;
       snapshots[id].lines[volume] = judge_.lines_of(volume);
     }
-    if (step.kind == DataStep::kSwap) {
-      const std::string& source = std::ranges::find(step.copies, volume, &RestoredCopy::name)->source;
-      judge_.rewind(volume, mark = snapshots.at(step.snapshot).marks.at(source));
-      judge_.expect(volume, snapshots.at(step.snapshot).lines.at(source));
-    }
+    if (step.kind == DataStep::kSwap)
+      replace_files(job, *std::ranges::find(step.copies, volume, &RestoredCopy::name), mark);
   }
   if (fails) return Failure{std::string("the node's disk is full")};
   return std::optional(node::StepResult{.snapshot = id});
