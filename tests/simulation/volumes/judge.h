@@ -45,6 +45,13 @@ class Judge {
     may_be_stale_.insert(volume);
   }
 
+  // The copy begins a new line. That is never the single machine's, unless it is still open which line is.
+  void replace_further_copy(const std::string& volume, Mark& mark) {
+    const bool is_open = lines_of(volume).size() > 1 && lines_of(volume).contains(mark.line);
+    mark = {++counter_, 0};
+    if (is_open) lines_[volume].insert(mark.line);
+  }
+
   // Returns the lines that may be the single machine's. There are none before the first task.
   std::set<int> lines_of(const std::string& volume) const {
     return lines_.contains(volume) ? lines_.at(volume) : std::set<int>();

@@ -55,6 +55,9 @@ void ModelLeader::store(VolumeLedger next) {
       return copy.loss.find(instance + ".") != std::string::npos;
     };
     if (std::ranges::any_of(swarm_.terminated, is_named)) judge_.excuse(copy.name);
+    if (copy.number > 1 && copy.loss.find("an earlier copy") != std::string::npos &&
+        swarm_.disks.contains(copy.instance))
+      judge_.replace_further_copy(copy.name, swarm_.disks.at(copy.instance)[copy.name]);
   }
 }
 
@@ -196,14 +199,9 @@ void ModelLeader::hold_services() {
 
 // ---- Jobs -----------------------------------------------------------------------------------------------------------
 
-void ModelLeader::replace_files(const DataJob& job, const RestoredCopy& copy, Mark& mark) {
-  // With -lost, or from a backup without the first copy, the question lists only further replicas' copies. The data of
-  // the single machine must then stay as it is.
-  if (node::copies_in(job.request.source.value(), copy.source).front().number > 1 ||
-      (job.request.scope.is_for_lost && copy.number > 1)) {
-    mark = {};
-    return judge_.touch("a restore", copy.name, mark, true);
-  }
+void ModelLeader::replace_files(const RestoredCopy& copy, Mark& mark) {
+  // A restore may bring back only a further replica's copy, and that of the single machine must then stay as it is.
+  if (copy.number > 1) return judge_.replace_further_copy(copy.name, mark);
   judge_.rewind(copy.name, mark = snapshots.at(copy.snapshot).marks.at(copy.source));
   judge_.expect(copy.name, snapshots.at(copy.snapshot).lines.at(copy.source));
 }
@@ -224,8 +222,7 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
       snapshots[id].marks[volume] = mark;
       snapshots[id].lines[volume] = judge_.lines_of(volume);
     }
-    if (step.kind == DataStep::kSwap)
-      replace_files(job, *std::ranges::find(step.copies, volume, &RestoredCopy::name), mark);
+    if (step.kind == DataStep::kSwap) replace_files(*std::ranges::find(step.copies, volume, &RestoredCopy::name), mark);
   }
   if (fails) return Failure{std::string("the node's disk is full")};
   return std::optional(node::StepResult{.snapshot = id});

@@ -53,7 +53,7 @@ class ModelLeader {
   void take_steps();
   Progress take_step(DataJob& job);
   Progress change_request(const DataJob& job);
-  void replace_files(const DataJob& job, const RestoredCopy& copy, Mark& mark);
+  void replace_files(const RestoredCopy& copy, Mark& mark);
   Progress take_run(const DataJob& job);
   const DataJob* job_of(const std::string& app) const;
 

@@ -184,8 +184,12 @@ BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult
   const DataStep& step = job.step();
   BackupPart part{result.snapshot, result.bytes, step.instance, step.volumes, result.pause};
   for (const std::string& volume : step.volumes) {
-    if (const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.instance))
-      part.copies[volume] = {copy->id, copy->number, services_of(*copy)};
+    const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.instance);
+    if (copy == nullptr) continue;
+    // It may have got the number of a copy that was saved, and then lost.
+    const std::vector<BackedUpCopy> saved = copies_in(job.backup, volume);
+    const bool is_taken = std::ranges::count(saved, copy->number, &BackedUpCopy::number) > 0;
+    part.copies[volume] = {copy->id, is_taken ? saved.back().number + 1 : copy->number, services_of(*copy)};
   }
   return part;
 }
@@ -426,7 +430,8 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
     const VolumeCopy* copy = copy_on(view.ledger, volume, instance);
     return copy != nullptr && !copy->is_lost();
   };
-  if (std::ranges::none_of(job.step().volumes, is_there)) return Failure{instance + " is gone"};
+  if (std::ranges::none_of(job.step().volumes, is_there))
+    return Failure{instance + " is gone, with what the services have written there"};
   const int64_t waited = view.now - job.since;
   for (const ServiceView& each : services) {
     const bool runs = each.desired > 0 && each.running >= each.desired;

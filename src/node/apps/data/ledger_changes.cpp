@@ -1,5 +1,7 @@
 #include "node/apps/data/ledger_changes.h"
 
+#include <fmt/format.h>
+
 #include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/ledger.h"
 
@@ -21,10 +23,17 @@ VolumeCopy& relocate(VolumeLedger& ledger, VolumeCopy& old, const std::string& i
   return put_copy(ledger, std::move(moved));
 }
 
-void switch_moved(VolumeLedger& ledger, const DataJob& job, int64_t now) {
+void switch_moved(VolumeLedger& ledger, const DataJob& job, const DataView& view) {
+  // The new node was lost before its files could be copied back.
+  const bool lacks_writes = job.next > 0 && job.steps[job.next - 1].kind == DataStep::kStop;
   for (const std::string& volume : job.step().volumes) {
     if (VolumeCopy* old = own_copy(ledger, job.request.app, volume, job.from)) {
-      relocate(ledger, *old, job.step().instance, now);
+      VolumeCopy& moved = relocate(ledger, *old, job.step().instance, view.now);
+      if (lacks_writes) {
+        moved.loss = fmt::format("{} of {} is back on {}, without what was written after its move to the lost node {}.",
+                                 volume, moved.app, moved.instance, job.from);
+        moved.loss_request = view.request_of(moved.app);
+      }
       // Another application that had it earlier finds it on its new node.
       std::erase_if(ledger.copies, [&](const VolumeCopy& copy) {
         return copy.name == volume && copy.instance == job.from && copy.app != job.request.app;
@@ -91,7 +100,7 @@ VolumeLedger ledger_after_step(const DataView& view, const DataJob& job) {
   if (job.step().kind == DataStep::kRelease) {
     release(ledger, job, view.now);
   } else if (job.request.kind == DataJobKind::kMove) {
-    switch_moved(ledger, job, view.now);
+    switch_moved(ledger, job, view);
   } else {
     switch_restored(ledger, job, view.now);
   }

@@ -59,11 +59,15 @@ Status<> match_volume(const AppBackup& backup, const RestoreTarget& target, cons
       (is_new || !present.front().is_split)) {
     const bool has_first = saved.front().number == 1;
     if (is_new && !has_first) return {};
+    // A first copy that no task has had yet is not reported.
+    const bool is_first_present = std::ranges::count(present, 1U, &VolumeReport::number) > 0;
     if (!is_new && has_first) {
-      add(saved.front(), present.front());
+      const std::string& snapshot = saved.front().part->snapshot;
+      matched.push_back({source, snapshot, name, is_first_present ? present.front().id : copy_id(name, snapshot), 1,
+                         !is_first_present});
       saved.erase(saved.begin());
     }
-    if (!is_new) present.erase(present.begin());
+    if (is_first_present) present.erase(present.begin());
   }
   std::erase_if(saved, [&](const BackedUpCopy& copy) {
     const auto same = std::ranges::find(present, copy.id, &VolumeReport::id);

@@ -104,6 +104,12 @@ class GroupPlacement {
  private:
   bool is_own(const VolumeCopy& copy) const { return copy.belongs_to(app_) && volumes_.contains(copy.name); }
 
+  bool has_global_user(const std::string& volume) const {
+    return std::ranges::any_of(view_.docker.services, [&](const Service& each) {
+      return each.is_global() && each.task.volumes.contains(volume);
+    });
+  }
+
   bool allows_group(const std::string& instance) const {
     return std::ranges::all_of(group_, [&](const VolumeUser& user) { return may_run_on(view_, user, instance); });
   }
@@ -141,11 +147,8 @@ class GroupPlacement {
       if (copy.name != volume || !copy.is_live() || request_.restored.contains(volume)) continue;
       if (copy.is_found || copy.number == 1) (copy.is_found ? found : shared).push_back(&copy);
     }
-    const auto is_global_user = [&](const Service& each) {
-      return each.is_global() && each.task.volumes.contains(volume);
-    };
     if (!shared.empty()) return shared.front();
-    if (found.empty() || std::ranges::any_of(view_.docker.services, is_global_user)) return nullptr;
+    if (found.empty() || has_global_user(volume)) return nullptr;
     const auto is_excluded = [&](const VolumeCopy* copy) { return !allows_group(copy->instance); };
     if (!std::ranges::all_of(found, is_excluded)) std::erase_if(found, is_excluded);
     if (found.size() > 1) return several_copies(found);
@@ -196,9 +199,13 @@ class GroupPlacement {
   }
 
   Failure<Obstacle> apart(const VolumeCopy& a, const VolumeCopy& b) const {
-    for (const VolumeCopy* copy : {&a, &b}) {
-      if (auto awaited = copy->is_lost() ? awaited_data(view_, *copy) : std::nullopt) return {std::move(*awaited)};
+    // All lost volumes are named at once, so that one command goes on.
+    std::optional<Obstacle> missing;
+    for (const VolumeCopy& copy : ledger_.copies) {
+      const std::optional<Obstacle> awaited = is_own(copy) && copy.is_lost() ? awaited_data(view_, copy) : std::nullopt;
+      if (awaited && (a.is_lost() || b.is_lost())) add_missing_data(missing, *awaited);
     }
+    if (missing) return {std::move(*missing)};
     const auto weight = [&](const VolumeCopy& copy) {
       return std::tuple(allows_group(copy.instance), copy.is_found, view_.bytes_of(copy.name, copy.instance));
     };
@@ -319,6 +326,14 @@ class GroupPlacement {
     return {};
   }
 
+  // A further replica usually starts empty.
+  void warn_of_found_copy(VolumeCopy& copy, const VolumeUser& user) const {
+    if (has_global_user(copy.name)) return;
+    copy.loss = fmt::format("A replica of {} in {} has an earlier copy of {}, which was still on {}.", user.name, app_,
+                            copy.name, copy.instance);
+    copy.loss_request = view_.request_of(app_);
+  }
+
   Status<Obstacle> assign(const VolumeUser& user, const Places& places) {
     for (const std::string& volume : user.volumes) {
       std::string fate;  // of data that the user no longer has
@@ -333,10 +348,12 @@ class GroupPlacement {
         if (instance == places.front() && !request_.is_change && !others.empty() && !others.front()->is_empty &&
             !is_named_volume(volume))
           fate = "is still on " + others.front()->instance;
-        if (const VolumeCopy* there = copy_on(ledger_, volume, instance);
-            there != nullptr && there->is_found && !fate.empty())
-          fate += ". It now has an earlier copy, which was on its new node";
+        const VolumeCopy* there = copy_on(ledger_, volume, instance);
+        const bool is_found = there != nullptr && there->is_found;
+        if (is_found && !fate.empty()) fate += ". It now has an earlier copy, which was on its new node";
         TRY(create_copy(volume, entered = instance));
+        if (is_found && instance != places.front())
+          warn_of_found_copy(*own_copy(ledger_, app_, volume, instance), user);
       }
       for (VolumeCopy& copy : ledger_.copies) {
         if (!is_own(copy) || copy.name != volume) continue;
