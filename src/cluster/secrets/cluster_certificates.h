@@ -10,7 +10,6 @@
 #include <vector>
 #include "cluster/cluster_directory.h"
 #include "cluster/cluster_lock.h"
-#include "cluster/edits/data_loss.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/secrets/stored_certificates.h"
 
@@ -32,7 +31,7 @@ class ClusterCertificates {
   Result<bool> create();
   Result<bool> renew(const std::vector<std::string>& names, Renewal how);
   Status<> fetch();
-  Status<> remove(Consent consent);
+  Status<> remove(bool is_approved, bool allows_data_loss);
 
   // What the last operation has found.
   const Certificates& certificates() const { return *certificates_; }

@@ -142,17 +142,17 @@ int show_certs_command(Context& context, const Arguments& arguments) {
 }
 
 int delete_command(Context& context, const Arguments& arguments) {
-  cluster::Consent consent;
+  bool is_approved = false;
+  bool allows_data_loss = false;
   Flags flags("certs delete [options]",
               "Deletes the cluster's certificates and keys, their copy in the config bucket, and the published etcd "
               "CA. Use this after the cluster was "
               "destroyed.");
-  flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &consent.allow_data_loss,
-                "Let -auto-approve delete the key that opens the backups.");
+  flags.boolean("auto-approve", &is_approved, "Don't ask for confirmation.");
+  flags.boolean("allow-data-loss", &allows_data_loss, "Let -auto-approve delete the key that opens the backups.");
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) {
-    return cluster::ClusterCertificates(directory).remove(consent);
+    return cluster::ClusterCertificates(directory).remove(is_approved, allows_data_loss);
   });
 }
 

@@ -121,7 +121,7 @@ distrust_files() {
     grep -q '^error' /tmp/errors; then
     fail "the two copies can't be compared: $(head -n 1 /tmp/errors)"
   fi
-  # restic creates links and special files anew anyway. A name with a line break can't be found in its output.
+  # restic recreates links and special files anyway. A name with a line break can't be found in its output.
   find /volumes -mindepth 2 \( -name "$(printf '*\n*')" -o ! -type f ! -type d \) -prune -exec rm -rf {} +
   with_changed T rm -rf
   # It can't update a file that has several names. Some of these paths are gone by now.
