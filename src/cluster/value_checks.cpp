@@ -145,6 +145,9 @@ class Checker {
     }
     Given values = collect(*strictest, *strictest->configuration->root).value;
     return type_advice(declared(*strictest), wrong, [&](const lang::Value& example) {
+      if (const std::string schedule = lang::text_of(example, "schedule");
+          name == "backups" && !schedule.empty() && !compose::CronLine::parse(schedule).ok())
+        return false;
       values[name] = example;
       return !evaluate(*strictest, values, name).diagnostics.has_errors();
     });

@@ -366,7 +366,8 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("selftest -auto-approve -timeout=1s", codes=(1,), prints="The self-test failed: health Checks"),
     Case("selftest -clean"),
     Case("up -auto-approve worker"),
-    Case("certs delete -auto-approve"),
+    Case("certs delete", codes=(1,), prints="Deletion cancelled"),  # it looks for backups
+    Case("certs delete -auto-approve -allow-data-loss"),
     Case("keys delete -auto-approve"),
     Case("backend local -auto-approve"),
     Scene.delete_deployment_key,

@@ -126,7 +126,7 @@ distrust_files() {
   with_changed T rm -rf
   # It can't update a file that has several names. Some of these paths are gone by now.
   # shellcheck disable=SC2016
-  with_changed MU sh -c 'find "$@" -maxdepth 0 -type f -links +1 -delete 2>/dev/null || true' sh
+  with_changed MU sh -c 'find "$@" -maxdepth 0 -type f -links +1 -exec rm -f {} + 2>/dev/null || true' sh
   with_changed M touch -c
 }
 
