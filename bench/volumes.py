@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Backs up, moves and restores a volume of random files, next to an SQLite database that is being written, in a lab of
-one member and one worker. Compares the backup with restic alone. It needs root. TERRACE names the program."""
+"""Backs up, moves and restores a volume in a lab of one member and one worker. The volume has an SQLite database, whose
+writes show each pause, and a large file that is written all over. It needs root. TERRACE names the program."""
 
 import argparse
 import contextlib
@@ -18,9 +18,17 @@ from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "harness")]
-node_memory, swarm, world, writers_app = map(importlib.import_module, ("node_memory", "swarm", "world", "writers_app"))
+lab_booted, node_memory, swarm, writers_app = (
+    importlib.import_module(each) for each in ("lab_booted", "node_memory", "swarm", "writers_app")
+)
 
-FILE_MIB = 16
+PARTS = "backups", "move", "restore", "small-files"
+SMALL_FILES = 200_000
+# Overwrites a page at a random place, about 50 times a second.
+SCATTER = """while usleep 20000; do
+  [ ! -e /data/large ] || dd if=/dev/urandom of=/data/large bs=8k count=1 conv=notrunc status=none \\
+    seek=$$(((RANDOM * 32768 + RANDOM) % PAGES))
+done"""
 
 
 def peak_memory(stop: threading.Event, peaks: list[int]) -> None:
@@ -43,43 +51,60 @@ def measured(name: str, writers: Any) -> Iterator[None]:
     print(f"{name}: {took:.1f} s; no write for {away:.1f} s; restic used {max(peaks) >> 10} MiB", flush=True)
 
 
-def measure(lab: Any, folder: pathlib.Path, gib: float, compares: bool) -> None:
+def measure(lab: Any, folder: pathlib.Path, mib: int, parts: list[str]) -> None:
+    def terrace(name: str, *words: str) -> None:
+        with measured(name, writers):
+            lab.run("exec", "terrace", *words)
+
+    def in_volume(script: str) -> None:
+        worker = max(lab.nodes("worker"))
+        volume = lab.docker(worker, "volume", "inspect", "--format={{.Mountpoint}}", "shop_sqlite").strip()
+        lab.run("exec", f"-node={worker}", "sh", "-ec", f'cd "$0"; {script}', volume)
+
     writers = writers_app.Writers(lab)
-    compose = {"services": {"sqlite": writers.compose()["services"]["sqlite"]}, "volumes": {"sqlite": {}}}
+    sqlite = writers.compose()["services"]["sqlite"]
+    scatter = sqlite | {"command": ["sh", "-c", SCATTER], "environment": {"PAGES": mib * 128}}
+    compose = {"services": {"sqlite": sqlite, "scatter": scatter}, "volumes": {"sqlite": {}}}
     (folder / "compose.yaml").write_text(json.dumps(compose))
     lab.run("exec", "terrace", "apps", "deploy", "-name=shop", str(folder))
-    volume = lab.docker("worker-1", "volume", "inspect", "--format={{.Mountpoint}}", "shop_sqlite").strip()
-    fill = f'for n in $(seq {int(gib * 1024 / FILE_MIB)}); do head -c {FILE_MIB}M /dev/urandom >"$0/$n"; done; sync'
-    lab.run("exec", "-node=worker-1", "sh", "-c", fill, volume)
-    alone = f"""export RESTIC_PASSWORD=a RESTIC_REPOSITORY=s3:$AWS_ENDPOINT_URL/{world.ACCOUNT}-lab-backups/restic/alone
-        export AWS_DEFAULT_REGION={world.REGION}; restic init && restic --no-cache backup "$0" """
-    if compares:
-        with measured("restic alone", writers):
-            lab.run("exec", "-node=worker-1", "sh", "-c", alone, volume)
-    for name in "the first backup", "the second backup":
-        with measured(name, writers):
-            lab.run("exec", "terrace", "apps", "backup", "shop")
-    with measured("a roll that moves it", writers):
-        lab.run("exec", "terrace", "roll", "-auto-approve", "-all", "worker")
-    with measured("a restore", writers):
-        lab.run("exec", "terrace", "apps", "restore", "-auto-approve", "shop")
+    in_volume(f"head -c {mib}M /dev/urandom >new; chmod 666 new; sync -f new; mv new large")
+    if "backups" in parts:
+        terrace("the first backup", "apps", "backup", "shop")
+        terrace("the second backup", "apps", "backup", "shop")
+    if "move" in parts:
+        with measured("one read of the large file", writers):
+            in_volume("dd if=large of=/dev/null bs=4M iflag=direct")
+        terrace("a roll that moves it", "roll", "-auto-approve", "-all", "worker")
+    if "restore" in parts:
+        terrace("a restore", "apps", "restore", "-auto-approve", "shop")
+    if "small-files" in parts:
+        in_volume(f"rm large; head -c {SMALL_FILES * 100} /dev/urandom | split -b 100 -a 4; sync -f .")
+        for name in "first", "second":
+            terrace(f"the {name} backup of {SMALL_FILES:,} small files", "apps", "backup", "shop")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("gib", metavar="GIB", type=float, nargs="?", default=1)
-    parser.add_argument("--small", action="store_true", help="give the nodes the memory of a t3.micro; compare nothing")
+    parser.add_argument("gib", metavar="GIB", type=float, nargs="?", default=10, help="the size of the large file")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, help="a restore needs the backups")
+    parser.add_argument("--plain", action="store_true", help="nodes that don't boot, and so take no snapshots")
+    parser.add_argument("--small", action="store_true", help="plain nodes with the memory of a t3.micro")
     options = parser.parse_args()
     limit = [f"-memory={node_memory.NODE_MIB}"] * options.small
+    is_plain = options.plain or options.small
     with tempfile.TemporaryDirectory(prefix="lab-") as name:
         image = writers_app.save_image(pathlib.Path(name, "writers.tar"))
+        words = "-size=1", "-workers=1", "-backups"
         began = time.time()
-        with contextlib.closing(swarm.Swarm("-size=1", "-workers=1", "-backups", f"-preload={image}", *limit)) as lab:
+        lab = swarm.Swarm(*words, f"-preload={image}", *limit) if is_plain else lab_booted.BootedSwarm(*words)
+        with contextlib.closing(lab):
             lab.run("exec", "terrace", "status", "-check")
             print(f"a healthy cluster: {time.time() - began:.1f} s", flush=True)
+            if not is_plain:
+                lab.push(image)
             lab.timeout = 3600
             with node_memory.watch_peaks(lab.directory) if limit else contextlib.nullcontext() as peaks:
-                measure(lab, pathlib.Path(name), options.gib, compares=not limit)
+                measure(lab, pathlib.Path(name), int(options.gib * 1024), options.only)
             if peaks:
                 print(f"the nodes' peaks without the page cache, in MiB: {peaks}")
 

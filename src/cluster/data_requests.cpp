@@ -12,6 +12,11 @@ bool wants_backups(const Values& values) {
   return value != values.all.end() && value->second.has_content() && !values.text("container_network").empty();
 }
 
+// restic 0.18.1 takes its endpoints from a table in minio-go 7.0.95, and uses us-east-1 for other regions.
+bool restic_knows(const std::string& region) {
+  return region != "ap-east-2" && region != "ap-southeast-6";
+}
+
 Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id) {
   if (id.empty()) id = cluster.random.uuid().substr(0, 8);
   request.time = whole_seconds(cluster.aws_time());

@@ -13,6 +13,9 @@ inline constexpr const char* kBackupsStack = "backups";
 // Returns whether cluster.tfvars turns backups on.
 bool wants_backups(const Values& values);
 
+// Returns whether the default image of restic can reach a bucket there.
+bool restic_knows(const std::string& region);
+
 // Returns the job's ID.
 Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id = "");
 

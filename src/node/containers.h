@@ -96,7 +96,7 @@ class Containers final : public Reporter {
   std::optional<Proxy> proxy_;              // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;       // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;  // once run() was called
-  WriterPause pause_{parts_.effects.loop, docker_, log_};
+  WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
   DockerProbes probes_{docker_, parts_.effects.network, parts_.effects.network, parts_.root, parts_.settings.address};
   RebootTrial trial_{probes_,
                      parts_.effects.files,

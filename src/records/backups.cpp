@@ -58,6 +58,7 @@ void describe(Fields& fields, BackupPart& part) {
   fields.optional("pause", part.pause);
   fields.optional("copies", part.copies);
   fields.optional("identity", part.identity);
+  fields.optional("disk_snapshots", part.has_snapshots);
 }
 
 void describe(Fields& fields, AppBackup& backup) {

@@ -32,7 +32,8 @@ struct BackupPart {
   std::set<std::string> volumes = {};
   uint64_t pause = 0;                            // of the writers, in seconds
   std::map<std::string, SavedCopy> copies = {};  // by volume; empty in the backups of version 0.2
-  std::string identity = {};  // of a database; it differs for one that was created again. Empty as above
+  std::string identity = {};   // of a database; it differs for one that was created again. Empty as above
+  bool has_snapshots = false;  // the node's file system takes them, so that the pause is short if it has room
   bool operator==(const BackupPart&) const = default;
 };
 

@@ -8,10 +8,11 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kDataSteps = {"prepare", "create",    "hold",    "stop",     "record",  "switch", "release",
-                                   "start",   "redeploy",  "remove",  "expire",   "pull",    "claim",  "connect",
-                                   "dump",    "save-dump", "save",    "copy-out", "copy-in", "fetch",  "fetch-dump",
-                                   "load",    "swap",      "discard", "erase",    "check",   "forget", "other"};
+constexpr std::array kDataSteps = {
+    "prepare",  "create",    "hold",    "stop",       "record",      "switch", "release",    "start",
+    "redeploy", "remove",    "expire",  "open-trial", "close-trial", "pull",   "claim",      "connect",
+    "dump",     "save-dump", "save",    "copy-out",   "copy-in",     "fetch",  "fetch-dump", "load",
+    "trial",    "swap",      "discard", "erase",      "check",       "forget", "other"};
 static_assert(kDataSteps.size() == DataStep::kOther + 1);
 
 }  // namespace
@@ -82,6 +83,7 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("copied_since", job.copied_since);
   fields.optional("previous_snapshot", job.previous_snapshot);
   fields.optional("warnings", job.warnings);
+  fields.optional("untried", job.untried);
   if (fields.is_reading() && job.is_active() && job.next >= job.steps.size())
     throw InvalidField{"is not a step", "next"};
 }
@@ -103,6 +105,7 @@ void describe(Fields& fields, BackupState& state) {
   fields.always("prune", state.prune);
   fields.optional("partial", state.is_partial);
   fields.optional("dead_runs", state.dead_runs);
+  if (fields.is_reading() || state.restores != RestoreHistory()) fields.always("restores", state.restores);
 }
 
 void describe(Fields& fields, DataBook& book) {

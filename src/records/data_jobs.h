@@ -34,7 +34,7 @@ struct DataRequest {
   std::set<std::string> avoided = {};    // a move: its last choice of targets
   std::set<std::string> forbidden = {};  // a move: never its targets
   std::string volume = {};               // a deletion; for a move, only this volume's group
-  std::optional<AppBackup> source = {};  // a restore
+  std::optional<AppBackup> source = {};  // a restore; the backup that a check tries
   bool skips_backup = false;             // a restore
   // A restore of an application that is not deployed: its version without tasks, and the scales that it gets at the
   // end.
@@ -52,17 +52,19 @@ struct DataRequest {
 struct DataStep {
   enum Kind : uint8_t {
     // The swarm leader takes these itself.
-    kPrepare,   // finds the key, and seals the password
-    kCreate,    // deploys a new application without tasks
-    kHold,      // keeps deploys and runs from beginning, and waits for the present ones
-    kStop,      // waits until DataJob::stopped have no tasks
-    kRecord,    // stores the backup's own objects
-    kSwitch,    // tells the ledger that the volumes are on `instance`
-    kRelease,   // tells the ledger that the volumes on `instance` are erased or given up
-    kStart,     // waits for the services after a move
-    kRedeploy,  // deploys with migrations
-    kRemove,    // undoes kCreate
-    kExpire,    // deletes the objects of doomed backups
+    kPrepare,     // finds the key, and seals the password
+    kCreate,      // deploys a new application without tasks
+    kHold,        // keeps deploys and runs from beginning, and waits for the present ones
+    kStop,        // waits until DataJob::stopped have no tasks
+    kRecord,      // stores the backup's own objects
+    kSwitch,      // tells the ledger that the volumes are on `instance`
+    kRelease,     // tells the ledger that the volumes on `instance` are erased or given up
+    kStart,       // waits for the services after a move
+    kRedeploy,    // deploys with migrations
+    kRemove,      // undoes kCreate
+    kExpire,      // deletes the objects of doomed backups
+    kOpenTrial,   // creates the scratch database of a trial restore, and its login
+    kCloseTrial,  // drops both
     // Each of these is a run on `instance`.
     kPull,
     kClaim,    // fails if the volumes have files
@@ -75,6 +77,7 @@ struct DataStep {
     kFetch,  // into a folder inside each volume
     kFetchDump,
     kLoad,
+    kTrial,    // loads the dump into the scratch database
     kSwap,     // replaces the files of each volume by those in that folder
     kDiscard,  // deletes that folder, and the dump
     kErase,
@@ -116,6 +119,7 @@ struct DataJob {
   uint64_t copied_since = 0;               // a move: when its first copy began, by that node's clock
   std::string previous_snapshot = {};      // a move: the copy before the latest, which the receiving node has
   std::vector<std::string> warnings = {};  // sentences
+  std::string untried = {};                // a check: why it tries no restore
   bool operator==(const DataJob&) const = default;
 
   bool is_active() const { return state == DataJobState::kActive; }
@@ -139,6 +143,7 @@ struct BackupState {
   DataOutcome backup, check, prune;
   bool is_partial = false;             // the last backup job has saved some parts, but not all
   std::vector<std::string> dead_runs;  // the last ones that were seen to fail; their locks in restic are stale
+  RestoreHistory restores;
   bool operator==(const BackupState&) const = default;
 };
 

@@ -65,6 +65,14 @@ void describe(Fields& fields, DataJobReport& job) {
   fields.optional("starting", job.is_starting);
   describe(fields, job.scope);
   fields.optional("warnings", job.warnings);
+  fields.optional("untried", job.untried);
+}
+
+void describe(Fields& fields, RestoreHistory& history) {
+  if (fields.is_reading() || history.time != 0) fields.always("time", AsTime{history.time});
+  fields.optional("backup", history.backup);
+  fields.optional("trial", history.is_trial);
+  fields.optional("untried", history.untried);
 }
 
 void describe(Fields& fields, DataProblem& problem) {
@@ -83,6 +91,8 @@ void describe(Fields& fields, DataReport& report) {
   fields.optional("last_backups", report.last_backups);
   fields.optional("leftovers", report.leftovers);
   fields.optional("backup_warnings", report.backup_warnings);
+  fields.optional("risks", report.risks);
+  fields.optional("restores", report.restores);
 }
 
 }  // namespace terrace::inline records

@@ -63,6 +63,16 @@ struct DataJobReport {
   bool is_starting = false;         // a restore has put all data in place, and starts the tasks
   RestoreScope scope = {};
   std::vector<std::string> warnings = {};  // sentences about what it has left out
+  std::string untried = {};                // a check: why it has tried no restore
+};
+
+// What is known of an application's restores.
+struct RestoreHistory {
+  int64_t time = 0;  // when the last one worked; 0 if none has
+  std::string backup = {};
+  bool is_trial = false;
+  std::string untried = {};  // sentences about why the last check since then could not try one
+  bool operator==(const RestoreHistory&) const = default;
 };
 
 struct DataProblem {
@@ -76,6 +86,11 @@ namespace data_code {
 inline constexpr const char* kFailed = "backup_failed";
 inline constexpr const char* kOverdue = "backup_overdue";
 inline constexpr const char* kDamaged = "backup_damaged";
+// These are in DataReport::risks.
+inline constexpr const char* kLongPause = "backup_pause_long";
+inline constexpr const char* kNoSnapshots = "backup_needs_snapshots";
+inline constexpr const char* kOtherKey = "backup_other_key";
+inline constexpr const char* kUntried = "backup_untried";
 }  // namespace data_code
 
 struct DataReport {
@@ -88,6 +103,8 @@ struct DataReport {
   std::map<std::string, int64_t> last_backups = {};  // their times, by application
   std::vector<VolumeReport> leftovers = {};          // copies that are being filled, or have yet to be erased
   std::map<std::string, std::vector<std::string>> backup_warnings = {};  // of each application's newest backup
+  std::vector<DataProblem> risks = {};                                   // unlike `problems`, they count for no alarm
+  std::map<std::string, RestoreHistory> restores = {};                   // by application
 };
 
 void describe_kind(Fields& fields, DataJobKind& kind);
@@ -95,6 +112,7 @@ void describe_state(Fields& fields, DataJobState& state);
 void describe(Fields& fields, RestoreScope& scope);
 void describe(Fields& fields, VolumeReport& volume);
 void describe(Fields& fields, DataJobReport& job);
+void describe(Fields& fields, RestoreHistory& history);
 void describe(Fields& fields, DataReport& report);
 
 }  // namespace terrace::inline records

@@ -17,7 +17,7 @@ def entries(root: pathlib.Path) -> list[pathlib.Path]:
 
 
 def describe(root: pathlib.Path) -> dict[str, tuple[object, ...]]:
-    """Of the root itself, a restore keeps only the owner and the mode."""
+    """Of the root itself, it has only the owner and the mode."""
     top = root.stat()
     found: dict[str, tuple[object, ...]] = {".": (top.st_mode, top.st_uid, top.st_gid)}
     first_names: dict[int, str] = {}

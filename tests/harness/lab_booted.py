@@ -7,6 +7,8 @@ import shutil
 
 import lab
 import missing
+import swarm
+from polling import until
 
 IGNITION = "aws-sdk-go"  # its user agent
 
@@ -49,6 +51,17 @@ class BootedLab(lab.Lab):
             300,
         )
 
+    def reboot(self, node: str) -> None:
+        boot = "systemctl show --value --property=InvocationID systemd-journald"
+        before = self.sh(node, boot).strip()
+        self.sh(node, "systemctl reboot", expect=None)
+
+        def is_back() -> bool:
+            said = self.sh(node, f"systemctl is-active --quiet terraced && {boot}", expect=None).strip()
+            return bool(re.fullmatch("[0-9a-f]{32}", said)) and said != before
+
+        until(f"{node} has rebooted", is_back, 240, self.logs)
+
     def clients_of_aws(self, node: str) -> set[str]:
         """Returns the user agents with which a node has made successful requests to names of AWS, over TLS."""
         address = re.escape(self.all_nodes()[node]["address"])
@@ -85,3 +98,7 @@ class BootedLab(lab.Lab):
         for name in re.findall(r"(?m)^(\S+) +i-", self.run("status", "-no-color", expect=None)):
             texts += [f"== journal of {name}", self.run("exec", f"-node={name}", *words, expect=None)]
         return "\n".join(texts)
+
+
+class BootedSwarm(BootedLab, swarm.Swarm):
+    """Its nodes boot, and run containers."""

@@ -84,7 +84,7 @@ class Writers:
         self.lab = lab
         self.file = pathlib.Path(lab.folder.name, "acknowledged")
         self.file.touch()
-        lab.start_asking("listener", "-node=etcd-1", sys.executable, "-c", LISTENER, str(self.file))
+        lab.start_asking("listener", "-node=etcd-1", "-host", sys.executable, "-c", LISTENER, str(self.file))
 
     def compose(self) -> dict[str, Any]:
         common = {

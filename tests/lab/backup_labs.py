@@ -347,6 +347,67 @@ class DatabaseCase(BackupCase):
         self.terrace("apps", "deploy", self.write_app("shop", compose))
 
 
+class Trials(DatabaseCase):
+    def check(self, expect: int = 0) -> dict[str, Any]:
+        return self.as_json("apps", "backup", "-check", "shop", expect=expect)
+
+    def scratch_objects(self) -> str:
+        names = "SELECT datname AS name FROM pg_database UNION ALL SELECT rolname FROM pg_roles"
+        return self.sql(f"SELECT name FROM ({names}) AS names WHERE name ~ 'trial'")
+
+    def test_a_check_loads_the_dump_and_an_undo_waits_for_no_task(self) -> None:
+        self.begin_with_database()
+        self.swarm.run("exec", "env", PASSPHRASE, "terrace", "certs", "create")
+        self.deploy_with_secrets("database_url")
+        for part in self.a_dump_that_does_not_load_is_found, self.certs_are_tried, self.an_undo_replaces_a_restore:
+            with self.subTest(part.__name__):
+                part()
+                print(f"{part.__name__}: passed", flush=True)
+
+    def a_dump_that_does_not_load_is_found(self) -> None:
+        self.sql("CREATE TABLE limits AS SELECT 9 AS n")
+        self.sql("CREATE FUNCTION fits(m int) RETURNS bool RETURN m < (SELECT n FROM public.limits)")
+        self.sql("CREATE TABLE orders (n int CHECK (fits(n))); INSERT INTO orders VALUES (5); UPDATE limits SET n = 1")
+        self.back_up()
+        self.assertIn("check constraint", self.check(expect=1)["error"])
+        self.assertEqual(self.scratch_objects(), "")
+        self.assertIn("backup_damaged", self.problems())
+
+        self.sql("UPDATE limits SET n = 9")
+        backup, _ = self.back_up()
+        self.assertNotIn("untried", self.check())
+        self.assertEqual(self.scratch_objects(), "")
+        restored = {each["id"]: each.get("restored") for each in self.as_json("apps", "backups", "shop")}
+        self.assertEqual([key for key, value in restored.items() if value and value["trial"]], [backup])
+        self.assertNotIn("backup_damaged", self.problems())
+
+    def certs_are_tried(self) -> None:
+        check = "terrace", "apps", "backup", "-check", "shop"
+        self.swarm.run("exec", "env", f"{PASSPHRASE}s", *check, expect=1)
+        self.assertIn("certs/ opens them", self.swarm.run("exec", "env", PASSPHRASE, *check))
+        other = "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out certs/rootCA-key.pem"
+        subprocess.run(other.split(), cwd=self.cluster, check=True)
+        self.assertIn("does not open", self.swarm.run("exec", "env", PASSPHRASE, *check, expect=1))
+
+    def an_undo_replaces_a_restore(self) -> None:
+        old, _ = self.back_up()
+        compose = self.writers.compose()
+        ((worker, ids),) = self.containers("shop_sqlite").items()
+        self.swarm.docker(worker, "exec", ids[0], "touch", "/data/needed")
+        compose["services"]["sqlite"]["command"] = ["sh", "-c", "[ -e /data/needed ] && exec sh /sqlite"]
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+        written = self.writers.until_written()
+        first = self.as_json("apps", "restore", "-auto-approve", "-detach", "shop", old)["id"]
+
+        def job() -> dict[str, Any]:
+            return next((each for each in self.as_json("apps", "volumes")["jobs"] if each["id"] == first), {})
+
+        until("it says why the task does not start", lambda: "(sqlite: " in job().get("doing", ""), 180)
+        self.terrace("apps", "restore", "-auto-approve", "-timeout=4m", "shop", job()["backup"])
+        self.assertIn("taken its place", job()["error"])
+        self.assert_has(written)
+
+
 class RestoredServer(DatabaseCase):
     def test_the_application_gets_a_password_of_the_new_server(self) -> None:
         self.begin_with_database()
@@ -397,9 +458,10 @@ class LostRegion(DatabaseCase):
             export RESTIC_PASSWORD=$(openssl cms -decrypt -inform PEM -in bucket/passwords/shop/*/*.pem \\
                 -inkey certs/rootCA-key.pem -passin env:TERRACE_CA_PASSPHRASE)
             export RESTIC_REPOSITORY=$(echo bucket/restic/shop/*)
-            restic --no-cache restore latest --tag {backup} --path /volumes --target .
-            restic --no-cache dump latest --tag {backup} --path /database /database/database.dump >database.dump
-            $(dirname $(readlink -f $(which postgres)))/pg_restore --file=- database.dump
+            for snapshot in $(grep -oP '"snapshot": "\\K\\w+' bucket/backups/shop/{backup}.json); do
+                restic --no-cache restore $snapshot --target .
+            done
+            $(dirname $(readlink -f $(which postgres)))/pg_restore --file=- database/database.dump
             sqlite3 volumes/shop_sqlite/db 'PRAGMA integrity_check'
             openssl enc -d -aes-256-cbc -pbkdf2 -pass env:RESTIC_PASSWORD -in bucket/applications/shop/{backup}.enc"""
         said = subprocess.check_output(["env", PASSPHRASE, "bash", "-c", script], cwd=kept, text=True)

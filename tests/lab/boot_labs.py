@@ -5,7 +5,6 @@ The cases of a class share one lab, and each leaves it healthy."""
 import json
 import os
 import pathlib
-import re
 import shutil
 from typing import Any
 
@@ -64,17 +63,6 @@ class BootCase(lab.LabCase):
 
     def started(self, node: str, unit: str) -> str:
         return self.one.sh(node, f"systemctl show --value --property=InvocationID {unit}").strip()
-
-    def reboot(self, node: str) -> None:
-        before = self.started(node, "systemd-journald")
-        self.one.sh(node, "systemctl reboot", expect=None)
-        script = "systemctl is-active --quiet terraced && systemctl show --value -p InvocationID systemd-journald"
-
-        def is_back() -> bool:
-            said = self.one.sh(node, script, expect=None).strip()
-            return bool(re.fullmatch("[0-9a-f]{32}", said)) and said != before
-
-        until(f"{node} has rebooted", is_back, 240, self.one.logs)
 
     def etcd_image(self) -> str:
         return self.one.sh(MEMBER, "docker inspect --format '{{.Config.Image}}' etcd").strip()
@@ -139,7 +127,7 @@ class Faults(BootCase):
         self.edit(DAEMON_JSON, "step=one", "step=two")
         for role, node in ("worker", WORKER), ("etcd", MEMBER):
             self.push(role)
-            self.reboot(node)
+            self.one.reboot(node)
             self.until_no_problem()
             self.assertIn("step=two", self.one.sh(node, "docker info --format '{{.Labels}}'"))
             self.assertEqual(self.one.journal(node, "--boot", "--unit=docker").count("API listen on"), 1)
@@ -180,7 +168,7 @@ class Faults(BootCase):
         self.assertEqual(self.started(MEMBER, "terrace-etcd"), before)
         self.edit(ETCD_ENV, f"{good}-typo", good)
         self.push("etcd")
-        self.reboot(MEMBER)
+        self.one.reboot(MEMBER)
         self.until_no_problem()
         self.assertEqual(self.etcd_image(), good)
 
@@ -202,7 +190,7 @@ class Faults(BootCase):
         with open(self.cluster / "cluster.tfvars", "a") as values:
             values.write('flannel_network = "10.2.0.0/16"\n')
         self.push("worker")
-        self.reboot(WORKER)
+        self.one.reboot(WORKER)
         until("Docker has the subnet", lambda: "10.2.7.1/24" in self.one.sh(WORKER, "ip -4 address"), 120)
         docker, flannel = self.started(WORKER, "docker"), self.started(WORKER, "flannel")
         self.one.sh(WORKER, "systemctl restart flannel")
@@ -211,14 +199,14 @@ class Faults(BootCase):
         for chain in "-t raw -S PREROUTING", "-S DOCKER-USER":
             rules = self.one.sh(WORKER, f"iptables {chain} | grep -e -A").splitlines()
             self.assertEqual([i for i, rule in enumerate(rules) if "10.2.0.0/16 -j ACCEPT" in rule], [0])
-        self.reboot(WORKER)
+        self.one.reboot(WORKER)
         self.one.sh(WORKER, "systemctl start flannel docker")
         self.assertEqual(self.one.journal(WORKER, "--boot", "--unit=docker").count("API listen on"), 1)
         self.assertNotIn("unpacking", self.one.journal(WORKER, "--boot", "--unit=flannel"))
         drop_in.unlink()
         self.edit("cluster.tfvars", 'flannel_network = "10.2.0.0/16"\n', "")
         self.push("worker")
-        self.reboot(WORKER)
+        self.one.reboot(WORKER)
 
     def test_full_docker_disk_is_reported_and_loses_only_unused_images(self) -> None:
         self.deploy(volumes=["/opt/data:/data"])
@@ -354,7 +342,7 @@ class ReleasedNodes(BootCase):
         self.edit(ETCD_ENV, good, f"{good}-typo")
         self.use(new, new)
         for node in MEMBER, WORKER:
-            self.reboot(node)
+            self.one.reboot(node)
         self.until_problem(MEMBER, "etcd_image")
         self.assertIn("daemon.json", self.until_problem(WORKER, "reboot_pending"))
         one.until_well(1)

@@ -70,7 +70,7 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
         self.assertEqual(one.etcdctl("get", "--print-value-only", "kept"), "before\n")
 
 
-class ReleasedCluster(lab_booted.BootedLab, swarm.Swarm):
+class ReleasedCluster(lab_booted.BootedSwarm):
     """A cluster that a release makes on nodes that boot, with a web server on each worker."""
 
     def __init__(self, release: str, etcd: str) -> None:
@@ -172,6 +172,11 @@ class FromTheLastRelease(DatabaseCase):
     def in_volume(self, script: str) -> str:
         return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
 
+    def backs_up_from_snapshot(self) -> bool:
+        self.one.terrace("apps", "backup", "db")
+        (part,) = json.loads(self.one.terrace("apps", "backups", "-json", "db"))[-1]["parts"]
+        return part.get("disk_snapshots", False)
+
     def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
         self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
         one = self.one
@@ -186,11 +191,23 @@ class FromTheLastRelease(DatabaseCase):
         (copy,) = json.loads(one.terrace("apps", "volumes", "-json"))["volumes"]
         self.assertEqual((copy["state"], copy["services"], "backed_up" in copy), ("in-use", ["db"], True))
         self.assertIn("db_data", one.run("exec", one.old, "roll", "-dry-run", "-all", "worker"))
+        (first,) = json.loads(one.terrace("apps", "backups", "-json", "db"))
 
+        self.assertEqual(one.answers()[1], [])
+        one.reboot(max(one.nodes("worker")))
+        until("the upgraded node runs its new agent", lambda: one.runs_new_agent(max(one.nodes("worker"))), 120)
+        one.until_answers(1)
+        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\next2/ext3\n")
+        self.assertFalse(self.backs_up_from_snapshot())
+
+        one.ask_any()
         self.roll_workers()
-        self.assertEqual(self.in_volume("cat mark"), "later\n")
-        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
+        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
+        self.assertTrue(self.backs_up_from_snapshot())
+        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db", first["id"])
         self.assertEqual(self.in_volume("cat mark"), "saved\n")
+        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
+        self.assertEqual(self.in_volume("cat mark"), "later\n")
 
 
 class FromBeforeBackups(DatabaseCase):

@@ -114,6 +114,29 @@ class Disks(Script):
         self.assertEqual(self.prepare()[0], {"xvdc": "data"})
         self.assertIsNone(self.read("var/lib/terrace/formatting-data"))
 
+    def test_only_a_new_data_disk_of_containers_gets_btrfs(self) -> None:
+        for name in "mount", "umount", "btrfs", "chmod", "chattr", "systemctl", "modprobe":
+            self.tool(name, "")
+        self.write("etc/systemd/system/opt-data.mount", "[Mount]")
+        drop_in = "etc/systemd/system/opt-data.mount.d/10-btrfs.conf"
+        self.disk("xvdb")
+        os.truncate(disk := self.disk("xvdc"), 128 * MIB)
+        self.tool("chattr", "exit 1")
+        self.assertEqual(self.prepare(), ({"xvdb": "docker"}, {"data": "disk_unusable"}))
+        self.tool("chattr", "")
+        self.assertEqual(self.prepare()[1], {})
+        self.assertIn("systemctl daemon-reload", self.asked())
+        self.assertEqual(self.read(drop_in), "[Mount]\nType=btrfs\n")
+        self.prepare()
+        self.assertEqual([each for each in self.asked() if not each.startswith("udevadm")], [])
+
+        with open(disk, "r+b") as file:
+            file.write(bytes(MIB))
+        self.assertEqual(self.prepare()[1], {"data": "disk_unusable"}, "a damaged superblock")
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-L", "data", self.disk("xvdc")], check=True)
+        self.assertEqual(self.prepare(), ({"xvdb": "docker", "xvdc": "data"}, {}))
+        self.assertIsNone(self.read(drop_in))
+
     def test_a_volume_that_cannot_be_read_is_not_blank(self):
         (self.root / "dev/xvdc").mkdir(parents=True)
         self.prepare()

@@ -76,6 +76,14 @@ resource "aws_s3_bucket_lifecycle_configuration" "this" {
       noncurrent_days = var.noncurrent_days
     }
 
+    dynamic "expiration" {
+      for_each = var.expires_delete_markers ? [true] : []
+
+      content {
+        expired_object_delete_marker = true
+      }
+    }
+
     abort_incomplete_multipart_upload {
       days_after_initiation = 7
     }

@@ -38,6 +38,12 @@ variable "short_lived_prefixes" {
   default     = []
 }
 
+variable "expires_delete_markers" {
+  description = "Whether a delete marker goes once its object has no version left. Many markers make listings slow."
+  type        = bool
+  default     = false
+}
+
 variable "expiration_days" {
   description = "Days after which objects are deleted. null keeps them. Has no effect if noncurrent_days is null."
   type        = number

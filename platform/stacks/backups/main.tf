@@ -17,4 +17,6 @@ module "bucket" {
   name          = "${data.aws_caller_identity.current[0].account_id}-${var.cluster_name}-backups"
   region        = coalesce(var.backups.region, var.region)
   force_destroy = var.buckets_force_destroy
+
+  expires_delete_markers = true # each lock of restic leaves one
 }

@@ -20,6 +20,7 @@
 #include "cluster/data_requests.h"
 #include "cluster/images.h"
 #include "cluster/names/domains.h"
+#include "lang/members.h"
 
 namespace terrace::cluster {
 
@@ -91,6 +92,7 @@ class Examination {
   Task<std::vector<Finding>> run() {
     co_await clock();
     co_await zones();
+    co_await backup_region();
     co_await images();
     types();
     co_await describe_types();
@@ -211,6 +213,25 @@ class Examination {
     std::sort(available.begin(), available.end());
     co_await choose_zones(std::move(available));
     found(Finding::Level::kOk, "region", fmt::format("{}: {}", backend_.region(), fmt::join(zones_, ", ")));
+  }
+
+  // STS needs no permission, and rejects all credentials in a region that is not enabled.
+  Task<void> backup_region() {
+    if (!stacks_.contains(kBackupsStack)) co_return;
+    const lang::Value& backups = values_.all.at("backups");
+    aws::CallOptions options;
+    options.region = lang::text_of(backups, "region");
+    options.max_attempts = 2;
+    const std::string region = options.region.empty() ? backend_.region() : options.region;
+    if (!restic_knows(region) && lang::text_of(backups, "restic_image").empty())
+      co_return found(Finding::Level::kError, "backups", "the nodes' restic does not know the region " + region,
+                      "Set another region in backups.");
+    if (region == backend_.region()) co_return;
+    const aws::ApiResult response =
+        co_await backend_.client().call("sts", "GetCallerIdentity", Json::object(), options);
+    if (response) co_return found(Finding::Level::kOk, "backups", region + " is enabled");
+    found(Finding::Level::kError, "backups", fmt::format("{}: {}", region, response.error().describe()),
+          "Enable the region for your account in the AWS console, or set another region in backups.");
   }
 
   Task<void> images() {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/age.h"
 #include "base/text.h"
 #include "cluster/data_requests.h"
 #include "cluster/wait.h"
@@ -47,6 +48,22 @@ Result<std::vector<AppBackup>> list_backups(const Apps& apps, const std::string&
   if (!listing.ok()) return Failure{listing.error()};
   for (const Error& damage : listing->damaged) apps.reporter.caution(sentences_of(damage));
   return listing->by_app()[app];
+}
+
+std::optional<RestoreHistory> read_restores(const Apps& apps, const std::string& app) {
+  const std::optional<DataReport> data = apps.report().value_or(AppsReport()).data;
+  if (!data) return std::nullopt;
+  return data->restores.contains(app) ? data->restores.at(app) : RestoreHistory();
+}
+
+std::string restores_text(const Apps& apps, const std::string& app, const RestoreHistory& history) {
+  std::string text =
+      fmt::format("No restore is known to have worked. To try one, run \"terrace apps backup -check {}\".", app);
+  if (history.time != 0)
+    text = fmt::format("A restore last worked {} ago: {}of {}.",
+                       age_text(history.time, whole_seconds(apps.cluster.aws_time())),
+                       history.is_trial ? "a trial " : "that ", history.backup);
+  return history.untried.empty() ? text : text + "\nThe last check could not try one. " + history.untried;
 }
 
 Result<AppsReport> data_report(const Apps& apps, bool needs_backups) {

@@ -14,7 +14,6 @@
 #include "cluster/apps/backups.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/data_requests.h"
-#include "cluster/secrets/backup_passwords.h"
 #include "compose/files.h"
 #include "node/apps/data/backup_bucket.h"
 #include "node/apps/data/backup_keys.h"
@@ -75,7 +74,7 @@ class Restore {
     if (!running.empty() && !options_.takes_secrets) return requested;
     TRY(apps_.read_settings());
     TRY(check_target());
-    TRY(find_password());
+    password_ = TRY(find_password(apps_, source_, backup_, options_.certs));
     TRY(read_application());
     TRY(deployed() == nullptr ? check_application() : read_running_version());
     TRY(compare_secrets());
@@ -95,7 +94,7 @@ class Restore {
     TRY(check_copies());
     TRY(approve());
     TRY(copy_backup());
-    if (is_unsealed_) TRY(import_password());
+    if (password_.is_unsealed) TRY(import_password());
     if (!knows_copies()) request.copies.reset();
     if (deployed() == nullptr) TRY(store_application(request));
     requested.job = TRY(request_data_job(cluster_, std::move(request), job_id()));
@@ -140,10 +139,14 @@ class Restore {
   Result<std::string> running_job() const {
     for (const DataJobReport& job : report_.data.value().jobs) {
       if (job.app != target_ || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
-      if (job.source != backup_.id || job.scope != options_.scope)
-        return refuse(
-            fmt::format("{} is being restored from {}{}", target_, job.source, node::scope_options(job.scope)),
-            "Wait until that has ended.");
+      const std::string doing =
+          fmt::format("{} is being restored from {}{}", target_, job.source, node::scope_options(job.scope));
+      if (job.source != backup_.id || job.scope != options_.scope) {
+        if (!job.is_starting)
+          return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place.");
+        apps_.reporter.say(doing + ". That data is in place, and this restore replaces it.");
+        continue;
+      }
       apps_.reporter.say(fmt::format("{} is already being restored from {}.", target_, job.source));
       return job.id;
     }
@@ -173,54 +176,15 @@ class Restore {
                     target_));
   }
 
-  Result<pki::PrivateKey> open_root_key() const {
-    const std::string path = join_path(options_.certs, "rootCA-key.pem");
-    const Result<std::string, FileError> pem = cluster_.files.read(path);
-    if (!pem.ok())
-      return refuse(
-          "This cluster does not have the backup's password",
-          fmt::format("The root CA of the cluster {} opens it, but its key can't be read: {}. Name the folder "
-                      "with -certs=DIR.",
-                      backup_.cluster, pem.error().message));
-    Result<pki::PrivateKey, std::string> key = pki::read_key(*pem, TRY(options_.ask_passphrase()));
-    if (!key.ok()) return refuse("Wrong passphrase", fmt::format("It does not open {}. Nothing was changed.", path));
-    return std::move(*key);
-  }
-
-  Status<> find_password() {
-    const std::optional<std::string> known = TRY(
-        apps_.run("Reading the key of the backups",
-                  node::find_backup_password(cluster_.aws().client(), cluster_.values.name, backup_.app, backup_.key)));
-    if (known) {
-      password_ = *known;
-      return {};
-    }
-    const std::string folder = kSealedPassword.of(backup_.app).of(backup_.key).prefix();
-    const std::vector<std::string> keys = TRY(apps_.run("Listing the sealed passwords", source_.list_keys(folder)));
-    if (keys.empty())
-      return refuse("The backup's password is not in its bucket",
-                    fmt::format("The cluster {} had no root CA. Only its parameter {} opens the backup.",
-                                backup_.cluster, node::backup_key_parameter(backup_.cluster)));
-    const pki::PrivateKey root = TRY(open_root_key());
-    if (const auto opened = TRY(unseal_password(cluster_, source_, backup_.app, backup_.key, root))) {
-      password_ = *opened;
-      is_unsealed_ = true;
-      return {};
-    }
-    return refuse(
-        fmt::format("The root CA in {} does not open the backup", options_.certs),
-        fmt::format("Name the folder certs/ of the cluster {} with -certs=DIR. Nothing was changed.", backup_.cluster));
-  }
-
   Status<> import_password() const {
     const std::string name = node::imported_password_parameter(cluster_.values.name, backup_.app, backup_.key);
-    TRY(apps_.write_parameter(name, password_, "Password of restored backups", false));
+    TRY(apps_.write_parameter(name, password_.text, "Password of restored backups", false));
     return {};
   }
 
   Status<> read_application() {
     Result<BackedUpApp> read =
-        apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_));
+        apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_.text));
     if (!read.ok() && deployed() != nullptr && target_ == backup_.app && !options_.takes_secrets) {
       apps_.reporter.caution("It is unknown whether the backup has other secrets. " + sentences_of(read.error()));
       return {};
@@ -469,8 +433,7 @@ class Restore {
   BucketStore source_;
   AppBackup backup_;
   AppsReport report_;
-  std::string password_;
-  bool is_unsealed_ = false;
+  BackupPassword password_;
   BackedUpApp application_;
   SecretVersions held_secrets_;                       // by the running version
   std::map<std::string, std::string> other_secrets_;  // the backup's values that differ, by key

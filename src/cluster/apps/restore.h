@@ -1,11 +1,11 @@
 // Prepares a restore: finds the backup and its password, shows what it replaces, and asks the swarm leader for it.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 
+#include "cluster/apps/backup_access.h"
 #include "cluster/apps/deploy.h"
 
 namespace terrace::cluster {
@@ -16,13 +16,12 @@ struct RestoreOptions {
   std::string into = {};    // another application
   std::string from = {};    // another cluster's bucket
   std::string node = {};    // whose copy counts, of a volume with several in the backup
-  std::string certs = "certs";
+  CertsFolder certs = {};
   RestoreScope scope = {};
   bool takes_secrets = false;
   bool skips_backup = false;
   bool is_approved = false;
   bool allows_data_loss = false;
-  std::function<Result<std::string>()> ask_passphrase = {};
 
   const std::string& target() const { return into.empty() ? app : into; }
 };

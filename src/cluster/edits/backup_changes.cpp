@@ -1,7 +1,5 @@
 #include "cluster/edits/backup_changes.h"
 
-#include <array>
-
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
@@ -13,9 +11,6 @@
 namespace terrace::cluster {
 
 namespace {
-
-// restic 0.18.1 takes its endpoints from a table in minio-go 7.0.95, and uses us-east-1 for other regions.
-constexpr std::array<std::string_view, 2> kRegionsWithoutRestic = {"ap-east-2", "ap-southeast-6"};
 
 // Returns the region and the image that the plans set. The region is empty if they set none.
 BackupSettings planned_backups(const Plans& plans) {
@@ -32,6 +27,15 @@ BackupSettings planned_backups(const Plans& plans) {
   return settings;
 }
 
+bool is_unreachable(const BackupSettings& settings) {
+  return settings.restic_image.empty() && !restic_knows(settings.region);
+}
+
+bool creates_backup_bucket(const plan::Plan& plan, const plan::ResourceChange& change) {
+  return change.action == plan::Action::kCreate && plan.resource_of(change).address.type == "aws_s3_bucket" &&
+         lang::text_of(change.after, "bucket").ends_with("-backups");
+}
+
 bool turns_backups_off(const plan::Plan& plan, const plan::ResourceChange& change) {
   return plan.mode == plan::Mode::kNormal && change.action == plan::Action::kDelete &&
          plan.resource_of(change).address.type == "aws_s3_object" &&
@@ -42,7 +46,12 @@ bool turns_backups_off(const plan::Plan& plan, const plan::ResourceChange& chang
 
 Diagnostics refuse_backup_region(Directory& directory, const Plans& plans) {
   Diagnostics diagnostics;
-  const std::string region = planned_backups(plans).region;
+  const BackupSettings planned = planned_backups(plans);
+  const std::string& region = planned.region;
+  if (is_unreachable(planned) && any_change(plans, creates_backup_bucket))
+    diagnostics.error(
+        "Backups can't be stored in " + region,
+        "The nodes' restic does not know that region. Nothing was changed.\n\nSet another region in backups.");
   const auto concerns_backups = [](const plan::Plan& plan, const plan::ResourceChange& change) {
     const std::string& type = plan.resource_of(change).address.type;
     return change.action != plan::Action::kNoOp &&
@@ -73,7 +82,7 @@ Diagnostics backup_warnings(const Plans& plans) {
                         "The cluster will take no backups, and a roll will delete volumes instead of moving them. To "
                         "keep both, restore backups in cluster.tfvars.");
   const BackupSettings planned = planned_backups(plans);
-  if (planned.restic_image.empty() && std::ranges::count(kRegionsWithoutRestic, planned.region) > 0)
+  if (is_unreachable(planned))
     diagnostics.warning("Backups will fail in " + planned.region,
                         "The nodes' restic does not know that region. Set another region in backups.");
   return diagnostics;

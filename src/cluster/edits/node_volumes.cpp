@@ -97,6 +97,23 @@ NodeVolumes take_movable(NodeVolumes& volumes, const std::optional<AppsReport>& 
   return movable;
 }
 
+std::string backup_lines(const NodeVolumes& volumes, const std::optional<AppsReport>& report, int64_t now) {
+  const DataReport data = report.value_or(AppsReport()).data.value_or(DataReport());
+  std::string text;
+  for (const auto& each : volumes) {
+    for (const std::string& name : each.second) {
+      const auto copy = std::ranges::find_if(
+          data.volumes, [&](const VolumeReport& one) { return one.instance == each.first && one.name == name; });
+      if (copy == data.volumes.end() || copy->backed_up == 0) {
+        text += fmt::format("  No backup of {} is known.\n", name);
+      } else {
+        text += fmt::format("  The last backup of {} is {} old.\n", name, age_text(copy->backed_up, now));
+      }
+    }
+  }
+  return text;
+}
+
 std::string volume_lines(const NodeVolumes& volumes) {
   std::string text;
   size_t listed = 0;

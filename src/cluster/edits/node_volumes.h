@@ -24,6 +24,9 @@ NodeVolumes failed_moves(const NodeVolumes& moved, const std::optional<AppsRepor
 // Takes those out of `volumes` that can move to another node, and returns them.
 NodeVolumes take_movable(NodeVolumes& volumes, const std::optional<AppsReport>& report);
 
+// Returns a line for each of the volumes, which says how old its last backup is. `now` is in seconds since 1970.
+std::string backup_lines(const NodeVolumes& volumes, const std::optional<AppsReport>& report, int64_t now);
+
 // Returns an indented line for each node.
 std::string volume_lines(const NodeVolumes& volumes);
 

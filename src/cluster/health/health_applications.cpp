@@ -171,7 +171,26 @@ bool has_root_ca(const HealthFacts& facts) {
   return root != facts.certificates.end() && root->certificate;
 }
 
+Problem risk_problem(const DataProblem& risk) {
+  Problem problem{Level::kNotice, HealthArea::kApplications,
+                  risk.code,      fmt::format("The backups of {} are at risk", risk.app),
+                  risk.cause,     "terrace apps backups " + risk.app};
+  problem.app = risk.app;
+  if (risk.code == data_code::kOtherKey) {
+    problem.level = Level::kWarning;
+    problem.summary = fmt::format("Backups of {} have an earlier key", risk.app);
+  } else if (risk.code == data_code::kUntried) {
+    problem.summary = fmt::format("The last check of {} could not try a restore", risk.app);
+    problem.command = "terrace apps backup -check " + risk.app;
+  } else if (risk.code == data_code::kLongPause || risk.code == data_code::kNoSnapshots) {
+    problem.summary = fmt::format("The backups of {} are near their limit", risk.app);
+    problem.command = risk.code == data_code::kLongPause ? "terrace apps top" : "terrace roll -all worker";
+  }
+  return problem;
+}
+
 void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::vector<Problem>& problems) {
+  for (const DataProblem& each : data.risks) problems.push_back(risk_problem(each));
   for (const DataProblem& each : data.problems) {
     const std::string of = each.app.empty() ? "" : " of " + each.app;
     Problem problem{Level::kWarning, HealthArea::kApplications,

@@ -2,12 +2,15 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "base/age.h"
 #include "base/text.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/edits/node_volumes.h"
 #include "cluster/etcd/etcd_data.h"
 #include "cluster/may_change.h"
 #include "cluster/nodes/roll_effects.h"
 #include "cluster/nodes/volume_moves.h"
+#include "cluster/running_versions.h"
 
 namespace terrace::cluster {
 
@@ -125,7 +128,12 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
   });
   Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}, has_target}));
   TRY(require_consent(directory.values(), losses, consent, "replacement"));
-  if (!losses.empty()) directory.reporter.say("This replacement deletes data.\n" + loss_list(losses));
+  if (!losses.empty()) {
+    const Cluster& cluster = directory.cluster();
+    const std::optional<AppsReport> report = TRY(read_for_guard(cluster, kAppsReport, "which volumes have a backup"));
+    directory.reporter.say("This replacement deletes data.\n" + loss_list(losses) +
+                           backup_lines(losses.volumes, report, whole_seconds(cluster.aws_time())));
+  }
   if (!losses.moved.empty()) directory.reporter.say(move_list(losses));
   const std::string loss = "Its disks are deleted.";
   if (!consent.auto_approve) {

@@ -21,9 +21,7 @@ constexpr size_t kSaltBytes = 16;
 }  // namespace
 
 NodeDatabases::NodeDatabases(Parts parts)
-    : parts_(std::move(parts)),
-      psql_(parts_.processes, parts_.docker_socket,
-            parts_.settings.psql_image.empty() ? kDefaultPsqlImage : parts_.settings.psql_image) {}
+    : parts_(std::move(parts)), psql_(parts_.processes, parts_.docker_socket, parts_.settings.psql_image) {}
 
 std::string NodeDatabases::parameter_of(const std::string& app) const {
   return secret_parameter(parts_.settings.cluster, app, kDatabaseSecret);

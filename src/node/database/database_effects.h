@@ -16,6 +16,7 @@ struct DatabaseServer {
   std::string port;
   std::string user;  // the administrator
   std::string password;
+  uint64_t storage_bytes = 0;
 };
 
 struct LoginChange {

@@ -13,7 +13,6 @@ namespace terrace::node {
 
 namespace {
 
-constexpr const char* kPsqlContainer = "terrace-psql";
 constexpr int kFirstDumpVersion = 17;  // terrace 0.2 dumped every server with it, and no older client reads that
 constexpr size_t kMaxRootsBytes = size_t{128} << 10;
 constexpr Duration kPsqlTimeout = std::chrono::minutes(5);  // includes a pull
@@ -21,7 +20,7 @@ constexpr Duration kPsqlTimeout = std::chrono::minutes(5);  // includes a pull
 // Docker prints its progress before the cause, and both programs print advice after it.
 std::string psql_cause(const std::string& output, const std::string& ending) {
   for (const std::string& line : split(output, '\n')) {
-    for (const std::string_view mark : {"ERROR: ", "psql: error: ", "docker: "}) {
+    for (const std::string_view mark : {"ERROR: ", "psql: error: ", "\\connect: ", "docker: "}) {
       const size_t at = line.find(mark);
       if (at != std::string::npos) return std::string(trim(std::string_view(line).substr(at + mark.size())));
     }
@@ -97,7 +96,8 @@ Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string clus
   if (!secret.ok()) co_return Failure{aws::to_error(secret.error())};
   co_return DatabaseServer{text_at(endpoint, "Address"), std::to_string(number_at(endpoint, "Port")),
                            text_at(instance, "MasterUsername"),
-                           text_at(checked_json(text_at(*secret, "SecretString")), "password")};
+                           text_at(checked_json(text_at(*secret, "SecretString")), "password"),
+                           number_at(instance, "AllocatedStorage") << 30U};
 }
 
 Command Psql::docker_command(std::vector<std::string> arguments) const {
@@ -112,12 +112,13 @@ Command Psql::psql_command(const DatabaseServer& server) const {
   return docker_command({"run",
                          "--rm",
                          "--interactive",
-                         fmt::format("--name={}", kPsqlContainer),
+                         fmt::format("--name={}", container_),
                          "--user=65534:65534",
                          "--cap-drop=ALL",
                          "--read-only",
                          "--log-driver=none",
                          "--env=PGSSLMODE=require",
+                         "--env=PGREQUIREAUTH=!none",  // or else psql would take the password for a statement
                          "--env=PGCONNECT_TIMEOUT=20",
                          "--entrypoint=psql",
                          "--",
@@ -126,7 +127,6 @@ Command Psql::psql_command(const DatabaseServer& server) const {
                          "--port=" + server.port,
                          "--username=" + server.user,
                          "--dbname=postgres",
-                         "--password",
                          "--no-psqlrc",
                          "--quiet",
                          "--output=/dev/null",
@@ -136,14 +136,14 @@ Command Psql::psql_command(const DatabaseServer& server) const {
 
 Task<Status<>> Psql::run(DatabaseServer server, std::string script) {
   Command command = psql_command(server);
-  command.input = server.password + "\n" + script;  // without a terminal, psql reads its password here
+  command.input = server.password + "\n" + script;  // without a terminal, psql reads its password here, once
   std::string output;
   const std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
   const Status<> ran = co_await processes_.run(std::move(command), append);
   if (ran.ok()) co_return ran;
   const std::string cause = psql_cause(output, ran.error().message);
   // A container outlives a timeout, and an agent that was killed.
-  command = docker_command({"rm", "--force", "--volumes", kPsqlContainer});
+  command = docker_command({"rm", "--force", "--volumes", container_});
   (void)co_await processes_.run(std::move(command), append);
   co_return Failure{cause};
 }

@@ -24,10 +24,14 @@ Task<Result<std::string>> download_roots(Network& network, aws::Client& client);
 
 class Psql {
  public:
-  Psql(Processes& processes, std::string docker_socket, std::string image)
-      : processes_(processes), docker_socket_(std::move(docker_socket)), image_(std::move(image)) {}
+  // An empty `image` is the default one.
+  Psql(Processes& processes, std::string docker_socket, std::string image, std::string container = "terrace-psql")
+      : processes_(processes),
+        docker_socket_(std::move(docker_socket)),
+        image_(image.empty() ? kDefaultPsqlImage : std::move(image)),
+        container_(std::move(container)) {}
 
-  // Runs a script as the administrator, up to its first error. One call at a time.
+  // Runs a script as the administrator, up to its first error. One call at a time for each container.
   Task<Status<>> run(DatabaseServer server, std::string script);
 
  private:
@@ -37,6 +41,7 @@ class Psql {
   Processes& processes_;
   std::string docker_socket_;
   std::string image_;
+  std::string container_;
 };
 
 }  // namespace terrace::node

@@ -14,6 +14,9 @@ namespace terrace::node {
 
 // Begins the name of the volume that has a database's dump during a job.
 inline constexpr const char* kDumpVolumePrefix = "terrace-dump-";
+// Ends the name of the volume that has a snapshot of the disk during a backup. With the same prefix, older agents don't
+// take it for data either.
+inline constexpr const char* kSnapshotVolumeSuffix = ".snapshot";
 
 struct Volume {
   std::string name = {};

@@ -11,7 +11,8 @@ import missing
 
 VERSIONS = (15, 16, 17, 18)
 NOBODY = 65534
-PARTLY_LOADED = 70
+PARTLY_LOADED, NOT_TRIED = 70, 71
+SCRATCH = "terrace_trial_1"
 ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, n int); INSERT INTO orders (n) VALUES (1);"
 
 
@@ -137,6 +138,69 @@ class Dumps(unittest.TestCase):
         self.step("dump")
         self.load_over_later_data()
         self.assertEqual(self.sql("SELECT sum(n) FROM orders", "admin"), "8")
+
+    def scratch(self, creates: bool = True, user: str = "admin", **variables: object) -> str:
+        """Runs trial.sql. Returns its error."""
+        values = {"app": "shop", "scratch": SCRATCH, "verifier": "word" * creates, "dump_bytes": 1000}
+        options = [f"--set={name}={value}" for name, value in (values | {"storage_bytes": 1 << 30} | variables).items()]
+        psql = [prefix(self.version) / "bin/psql", "-Xq", "-vON_ERROR_STOP=1", "-h", self.server, *options]
+        script = data_scripts.ROOT / "src/node/apps/data/scripts/trial.sql"
+        done = subprocess.run([*psql, "-f", script, "postgres", user], capture_output=True, text=True)
+        return done.stderr if done.returncode else ""
+
+    def trial(self, expect: int = 0) -> None:
+        client = prefix(max(self.version, 17))
+        run = self.node.start("trial", client, PGHOST="/shared", PGUSER=SCRATCH, PGDATABASE=SCRATCH)
+        output = run.communicate()[0]
+        self.assertEqual(run.returncode, expect, output)
+
+    def scratch_objects(self) -> str:
+        names = "SELECT datname AS name FROM pg_database UNION ALL SELECT rolname FROM pg_roles"
+        return self.sql(f"SELECT count(*) FROM ({names}) AS names WHERE name = '{SCRATCH}'")
+
+    def test_a_trial_loads_as_a_login_without_rights_and_finds_a_dump_that_is_cut(self) -> None:
+        self.addCleanup(self.scratch, creates=False)
+        self.sql("CREATE SCHEMA tools; CREATE EXTENSION pageinspect SCHEMA tools", "admin")
+        self.sql(f"{ORDERS} CREATE EXTENSION citext; CREATE TABLE names (n citext); GRANT SELECT ON orders TO reports")
+        self.sql("REVOKE ALL ON DATABASE shop FROM PUBLIC")
+        self.step("dump")
+        self.sql("UPDATE orders SET n = 2")
+        self.assertEqual(self.scratch(), "")
+        self.trial()
+        self.assertEqual([self.sql("SELECT n FROM orders", "admin", each) for each in (SCRATCH, "shop")], ["1", "2"])
+        rights = f"""SELECT rolsuper OR rolcreatedb OR rolcreaterole OR rolbypassrls
+            OR pg_has_role(oid, 'shop', 'MEMBER')
+            OR has_database_privilege(oid, 'shop', 'CONNECT') OR has_database_privilege('shop', rolname, 'CONNECT')
+            OR has_database_privilege('reports', rolname, 'CONNECT') FROM pg_roles WHERE rolname = '{SCRATCH}'"""
+        self.assertEqual(self.sql(rights), "f")
+        self.cut_dump()
+        self.assertEqual(self.scratch(), "", "it replaces what an earlier trial has left")
+        self.trial(expect=1)
+        self.assertEqual((self.scratch(creates=False), self.scratch_objects()), ("", "0"))
+        self.trial(expect=NOT_TRIED)
+
+    def test_a_trial_needs_no_superuser_and_drops_only_what_it_has_created(self) -> None:
+        self.sql("CREATE ROLE master LOGIN CREATEDB CREATEROLE IN ROLE shop", "admin")
+        self.addCleanup(self.sql, "DROP ROLE master", "admin")
+        for creates in True, False:
+            self.assertEqual(self.scratch(creates, "master"), "")
+            self.assertEqual(self.scratch_objects(), "2" if creates else "0")
+        for kind in "ROLE", "DATABASE":
+            self.sql(f"CREATE {kind} {SCRATCH}", "master")
+            self.assertIn("already exists", self.scratch(user="master"))
+            self.assertEqual((self.scratch(False, "master"), self.scratch_objects()), ("", "1"))
+            self.sql(f"DROP {kind} {SCRATCH}", "master")
+
+    def test_a_trial_keeps_to_its_room(self) -> None:
+        self.addCleanup(self.scratch, creates=False)
+        self.assertIn("must stay free", self.scratch(dump_bytes=700 << 20))
+        self.assertIn("must stay free", self.scratch(storage_bytes=50 << 20))
+        self.assertEqual(self.scratch_objects(), "0")
+        rows = "SELECT generate_series(1, CASE current_database() WHEN 'shop' THEN 1 ELSE 100000000 END)"
+        self.sql(f"CREATE MATERIALIZED VIEW large AS {rows}")
+        self.step("dump")
+        self.assertEqual(self.scratch(), "")
+        self.trial(expect=NOT_TRIED)
 
     def cut_dump(self) -> None:
         dump = self.node.root / "database/database.dump"

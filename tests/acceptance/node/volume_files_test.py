@@ -1,5 +1,5 @@
 """Seeded lives of files through backups, restores and moves, with restic.sh and the real restic. A full disk or a kill
-strikes at any step, and the job is repeated. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
+strikes at any step, and the job is repeated. Even seeds live on btrfs. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
 
 import contextlib
 import os
@@ -8,6 +8,7 @@ import random
 import re
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 import tempfile
@@ -34,6 +35,9 @@ class Worker(data_scripts.Node):
         super().__init__(root, "restic.sh", repository)
         self.volume = root / "volumes/shop_data"
         self.volume.mkdir(parents=True)
+        self.mount_volume(cleanups)
+
+    def mount_volume(self, cleanups: contextlib.ExitStack) -> None:
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={ROOM}", "none", self.volume], check=True)
         cleanups.callback(subprocess.run, ["umount", "--lazy", self.volume], check=True)
 
@@ -42,15 +46,46 @@ class Worker(data_scripts.Node):
         subprocess.run(["mount", "-o", f"remount,size={size}", self.volume], check=True)
 
 
+class BtrfsWorker(Worker):
+    """Has the layout of Docker's volumes on a new node."""
+
+    def mount_volume(self, cleanups: contextlib.ExitStack) -> None:
+        self.disk = self.root / "disk"
+        script = """truncate -s 600M image && mkfs.btrfs --quiet image >/dev/null && mkdir disk snapshot
+            mount -o loop image disk && chattr +C disk && mkdir -p disk/shop_data/_data disk/own/_data
+            mount --bind disk/shop_data/_data volumes/shop_data && mount --bind disk/own/_data snapshot"""
+        subprocess.run(["sh", "-ec", script], cwd=self.root, check=True)
+        cleanups.callback(subprocess.run, ["umount", "--lazy", self.volume, self.root / "snapshot", self.disk])
+
+    def leave_room(self, size: int) -> None:
+        filler = self.disk / "filler"
+        filler.unlink(missing_ok=True)
+        self.btrfs("filesystem", "sync", self.disk)
+        if size < ROOM:
+            length = shutil.disk_usage(self.disk).free - size
+            subprocess.run(["fallocate", f"--length={length}", filler], capture_output=True)  # it takes what there is
+
+    def btrfs(self, *words: object) -> None:
+        subprocess.run(["btrfs", "--quiet", *map(str, words)], check=True)
+
+    def take_snapshot(self) -> None:
+        snapshot = self.disk / "own/_data/disk"
+        if snapshot.exists():
+            self.btrfs("subvolume", "delete", snapshot)
+        self.btrfs("subvolume", "snapshot", self.disk, snapshot)
+
+
 class Life:
     def __init__(self, seed: int, template: pathlib.Path, cleanups: contextlib.ExitStack) -> None:
         folder = pathlib.Path(cleanups.enter_context(tempfile.TemporaryDirectory(prefix="files-")))
         self.repository = shutil.copytree(template, folder / "repository")
-        self.home, self.other = (Worker(folder / name, self.repository, cleanups) for name in "ab")
+        kind = Worker if seed % 2 else BtrfsWorker
+        self.home, self.other = (kind(folder / name, self.repository, cleanups) for name in "ab")
         self.dice, self.fault_dice = random.Random(seed), random.Random(f"faults {seed}")
         self.faults = FAULTS_IN_A_LIFE
         self.dead_runs: list[str] = []
         self.before_pause: Callable[[], None] = lambda: self.edit(5)
+        self.answer, self.after_snapshot = signal.SIGUSR2, lambda _: self.edit(5)
 
     def edit(self, count: int) -> None:
         Editor(self.home.volume, self.dice).edit(count)
@@ -59,6 +94,17 @@ class Life:
         variables |= {"RESTIC_REPOSITORY": "/shared", "RESTIC_PASSWORD_FILE": "/run/secrets/password"}
         variables |= {"RESTIC_CACHE_DIR": "/tmp/cache", "NODE": worker.root.name, "DEAD_RUNS": " ".join(self.dead_runs)}
         return worker.start(step, RESTIC.parents[1], **variables)
+
+    def act_as_agent(self, worker: Worker, run: subprocess.Popen[str], takes_snapshot: bool) -> None:
+        worker.leave_room(ROOM)
+        self.before_pause()
+        self.paused = describe(worker.volume)
+        run.send_signal(signal.SIGUSR1)
+        if takes_snapshot:
+            worker.take_snapshot()
+            run.send_signal(self.answer)
+            if self.answer == signal.SIGUSR2:
+                self.after_snapshot(run)
 
     def step(self, worker: Worker, step: str, **variables: str) -> dict[str, str]:
         """Returns the run's result."""
@@ -70,16 +116,14 @@ class Life:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(run.pid, signal.SIGKILL)
 
-        lines = []
+        lines = self.lines = []
         with self.start(worker, step, **variables) as run:
             timer = threading.Timer(0.6 * self.fault_dice.random() ** 2 if fault == "kill" else STEP_TIMEOUT, kill)
             timer.start()
             for line in run.stdout or []:
                 lines.append(line)
-                if line == "pause\n":
-                    worker.leave_room(ROOM)
-                    self.before_pause()
-                    run.send_signal(signal.SIGUSR1)
+                if line in ("pause\n", "snapshot\n"):
+                    self.act_as_agent(worker, run, takes_snapshot=line == "snapshot\n")
             timer.cancel()
         worker.leave_room(ROOM)
         if run.returncode == 0:
@@ -96,7 +140,7 @@ class Life:
 
     def back_up(self) -> None:
         self.snapshot = self.step(self.home, "save", TAG="backup", MAX_PAUSE="600")["snapshot"]
-        self.expected = self.saved = describe(self.home.volume)
+        self.saved, self.expected = self.paused, describe(self.home.volume)
 
     def restore(self) -> None:
         self.step(self.home, "fetch", SNAPSHOT=self.snapshot, SOURCES="shop_data=shop_data")
@@ -115,6 +159,7 @@ class Life:
 
     def prune(self) -> None:
         self.step(self.home, "forget", TAGS="draft")
+        self.step(self.home, "check", SNAPSHOTS=self.snapshot, SUBSET="1/10", TRIED=self.snapshot)
         self.expected = describe(self.home.volume)
 
 
@@ -126,8 +171,8 @@ class Files(unittest.TestCase):
         cls.template = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="files-")))
         data_scripts.create_quick_repository(cls.template)
 
-    def calm_life(self) -> Life:
-        life = Life(0, self.template, self.enterContext(contextlib.ExitStack()))
+    def calm_life(self, on_btrfs: bool = False) -> Life:
+        life = Life(0 if on_btrfs else 1, self.template, self.enterContext(contextlib.ExitStack()))
         life.faults = 0
         life.before_pause = lambda: None
         return life
@@ -138,7 +183,7 @@ class Files(unittest.TestCase):
             with self.subTest(seed=seed), contextlib.ExitStack() as cleanups:
                 life = Life(seed, self.template, cleanups)
                 life.edit(25)
-                for job in life.back_up, *life.dice.sample([life.move, life.restore, life.prune], 3):
+                for job in life.back_up, life.back_up, *life.dice.sample([life.move, life.restore, life.prune], 3):
                     life.edit(5)
                     life.repeat(job)
                     self.assertEqual(describe(life.home.volume), life.expected, job.__name__)
@@ -151,8 +196,76 @@ class Files(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "during the pause"):
             life.back_up()
 
+    def assert_saved(self, life: Life) -> None:
+        life.edit(5)
+        life.restore()
+        self.assertEqual(describe(life.home.volume), life.saved)
+
+    def test_the_second_snapshot_reads_only_what_has_changed_and_nothing_pauses_for_restic(self) -> None:
+        life = self.calm_life(on_btrfs=True)
+        life.after_snapshot = lambda _: None
+        for name in "ab":
+            (life.home.volume / name).write_text("first")
+        life.back_up()
+        Editor(life.home.volume, life.dice).overwrite(life.home.volume / "a")
+        life.back_up()
+        self.assertRegex("".join(life.lines), r"Files: +0 new, +1 changed, +1 unmodified")
+        self.assertNotIn("pause\n", life.lines)
+        self.assert_saved(life)
+
+    def test_without_a_snapshot_of_all_files_restic_reads_them_in_the_pause(self) -> None:
+        for cause in "refused", "subvolume":
+            with self.subTest(cause):
+                life = self.calm_life(on_btrfs=True)
+                inner = life.home.volume / "inner"
+                if cause == "refused":
+                    life.answer = signal.SIGHUP
+                    inner.mkdir()
+                else:
+                    life.home.btrfs("subvolume", "create", inner)
+                (inner / "file").write_text("inside")
+                life.back_up()
+                self.assertIn("pause\n", life.lines)
+                self.assert_saved(life)
+
+    def test_a_snapshot_that_is_dropped_gives_no_backup_of_what_was_left(self) -> None:
+        life = self.calm_life(on_btrfs=True)
+        life.edit(25)
+
+        def drop(run: subprocess.Popen[str]) -> None:
+            self.assertEqual(run.stdout.readline(), "resume\n")
+            run.send_signal(signal.SIGHUP)
+            life.home.btrfs("subvolume", "delete", life.home.disk / "own/_data/disk")
+
+        life.after_snapshot = drop
+        with self.assertRaisesRegex(AssertionError, "nearly full"):
+            life.back_up()
+
+    def test_a_restore_brings_back_the_attributes_of_the_volume_itself(self) -> None:
+        life = self.calm_life(on_btrfs=True)
+        life.after_snapshot = lambda _: None
+        # user::rwx, user:33:rwx, group::r-x, mask::rwx, other::---
+        entries = (1, 7, -1), (2, 7, 33), (4, 5, -1), (16, 7, -1), (32, 0, -1)
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *each) for each in entries)
+        saved = {"system.posix_acl_access": acl, "system.posix_acl_default": acl, "user.mark": b"saved"}
+        (life.home.volume / "file").write_text("without an ACL")
+        for name, value in saved.items():
+            os.setxattr(life.home.volume, name, value)
+        life.back_up()
+        os.removexattr(life.home.volume, "system.posix_acl_access")
+        os.setxattr(life.home.volume, "user.mark", b"later")
+        self.assert_saved(life)
+        self.assertEqual({name: os.getxattr(life.home.volume, name) for name in saved}, saved)
+
+    def test_a_trial_fetches_no_dump_that_the_disk_has_little_room_for(self) -> None:
+        life = self.calm_life()
+        room = shutil.disk_usage(life.home.root).free
+        with self.assertRaisesRegex(AssertionError, "exited with 71"):
+            life.step(life.home, "fetch-dump", SNAPSHOT="latest", TRIAL_BYTES=str(room))
+
     def test_only_the_lock_of_a_dead_run_is_removed(self) -> None:
         life = self.calm_life()
+        life.back_up()
         script, life.home.script = life.home.script, "restic backup --stdin-from-command -- sh -c 'kill -9 0'"
         life.start(life.home, "").communicate()
         life.home.script, killed = script, life.home.last_run

@@ -57,6 +57,7 @@ struct DataWorld {
     if (step.kind == kCopyIn) volume[step.instance] = snapshots.at(job.snapshot);
     if (step.kind == kSwap) volume[step.instance] = snapshots.at(step.snapshot);
     if (step.kind == kLoad) database = snapshots.at(job.request.source.value().database.value().snapshot);
+    if (step.kind == kOpenTrial || step.kind == kCloseTrial) has_scratch = step.kind == kOpenTrial;
     if (step.kind == kErase) volume.erase(step.instance);
     if (step.kind == kSwitch || step.kind == kRelease) ledger = ledger_after_step(view(), job);
     if (step.kind == kRecord) backups["shop"].push_back(job.backup);
@@ -114,6 +115,19 @@ struct DataWorld {
     return codes;
   }
 
+  std::vector<std::string> risks() {
+    std::vector<std::string> codes;
+    for (const DataProblem& each : backup_risks(view(), "harbor", "shop", book.apps["shop"]))
+      codes.push_back(each.code);
+    return codes;
+  }
+
+  // Begins the request's job, or else the one that is due, and takes its steps up to the first of this kind.
+  void run_until(DataStep::Kind kind, const std::map<std::string, DataRequest>& requests) {
+    begin_jobs(view(), requests, book);
+    for (DataJob& job = book.jobs.back(); job.step().kind != kind;) finish_step(view(), book, job, take(job));
+  }
+
   std::mt19937 dice;
   int64_t now = (20'000 * kDay) + kHour;
   DockerView docker;
@@ -127,6 +141,7 @@ struct DataWorld {
   DataStep::Kind broken = kOther;         // always fails
   StepEffect effect = StepEffect::kNone;  // of a failure
   std::string identity;                   // of the database
+  bool has_scratch = false;
   int written = 0;
   int database = 0;
   std::map<std::string, int> volume;  // by instance
@@ -250,12 +265,88 @@ TEST(DataJobs, NoScheduleShortensTheHistory) {
 TEST(DataJobs, DumpsOfANewDatabasePushOutNoneOfTheOld) {
   DataWorld world(1);
   world.pass(5 * kDay);  // as version 0.2 took them
-  world.identity = "first";
-  world.pass(5 * kDay);
-  const std::vector<AppBackup> old = world.backups["shop"];
-  world.identity = "second";
-  world.pass(10 * kDay);
-  EXPECT_THAT(world.backups["shop"], testing::AllOf(testing::IsSupersetOf(old), testing::SizeIs(6)));
+  for (const char* identity : {"first", "second"}) {
+    const std::vector<AppBackup> old = world.backups["shop"];
+    world.identity = identity;
+    world.pass(10 * kDay);
+    EXPECT_THAT(world.backups["shop"], testing::AllOf(testing::IsSupersetOf(old), testing::SizeIs(old.size() + 3)));
+  }
+}
+
+TEST(DataJobs, ACheckClaimsARestoreOnlyAfterItsTrialAndLeavesNoScratchDatabase) {
+  for (const DataStep::Kind kind : {kOther, kCheck, kFetchDump, kOpenTrial, kTrial, kCloseTrial}) {
+    for (const StepEffect effect : {StepEffect::kNone, StepEffect::kNotBegun, StepEffect::kUnknown}) {
+      SCOPED_TRACE(to_string(kind) + " " + std::to_string(static_cast<int>(effect)));
+      DataWorld world(1);
+      world.run({DataJobKind::kBackup, "shop"}, 0);
+      const std::string newest = world.run({DataJobKind::kBackup, "shop"}, 0).backup.id;
+      world.broken = kind;
+      world.effect = effect;
+      const DataJob job = world.run({DataJobKind::kCheck, "shop"}, 0);
+      const bool is_untried =
+          kind == kOpenTrial || ((kind == kFetchDump || kind == kTrial) && effect != StepEffect::kNone);
+      EXPECT_EQ(world.book.apps["shop"].restores.backup, kind == kOther ? newest : "");
+      EXPECT_EQ(job.state == DataJobState::kSucceeded, kind == kOther || is_untried);
+      EXPECT_EQ(world.risks(), std::vector<std::string>(is_untried ? 1 : 0, data_code::kUntried));
+      EXPECT_EQ(world.has_scratch, kind == kCloseTrial);
+      world.broken = kOther;
+      world.run({DataJobKind::kCheck, "shop"}, 0);
+      EXPECT_EQ(world.book.apps["shop"].restores, (RestoreHistory{world.now, newest, true}));
+      EXPECT_FALSE(world.has_scratch);
+    }
+  }
+}
+
+TEST(DataJobs, ARestoreTakesThePlaceOfAnotherOnlyWhileThatStartsItsTasks) {
+  for (const DataStep::Kind kind : {kStop, kFetch, kLoad, kSwap, kRedeploy}) {
+    SCOPED_TRACE(to_string(kind));
+    DataWorld world(1);
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    const DataRequest request{.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source};
+    world.run_until(kind, {{"first", request}});
+    world.records["shop"].phase = AppPhase::kDeploying;
+    begin_jobs(world.view(), {{"undo", request}}, world.book);
+    EXPECT_EQ(world.finish(0).state, kind == kRedeploy ? DataJobState::kFailed : DataJobState::kSucceeded);
+    world.run_until(kHold, {{"undo", request}});
+    EXPECT_EQ(may_hold(world.view(), world.book, world.book.jobs.back()), kind == kRedeploy);
+    world.records["shop"].stage = AppStage::kMigrations;
+    EXPECT_FALSE(may_hold(world.view(), world.book, world.book.jobs.back()));
+  }
+}
+
+TEST(DataJobs, ARestoreDoesNotWaitForTheWeeklyTrial) {
+  DataWorld world(1);
+  world.stacks.backups.value().schedule = "off";
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.pass(2 * kDay);
+  world.now += 6 * kDay;
+  world.book.apps["shop"].doomed.clear();
+  world.run_until(kTrial, {});
+  begin_jobs(world.view(),
+             {{"late", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}},
+             world.book);
+  EXPECT_EQ(world.book.jobs.back().step().kind, kCloseTrial);
+  EXPECT_EQ(world.finish(0).state, DataJobState::kSucceeded);
+  EXPECT_THAT(world.risks(), ElementsAre(data_code::kUntried));
+}
+
+TEST(DataJobs, APauseNearItsLimitAndANewKeyAreRisks) {
+  DataWorld world(1);
+  world.run({DataJobKind::kBackup, "shop"}, 0);
+  AppBackup& backup = world.backups["shop"].back();
+  backup.parts.at(0).pause = 30;
+  EXPECT_THAT(world.risks(), IsEmpty());
+  backup.parts.at(0).pause = 31;
+  EXPECT_THAT(world.risks(), ElementsAre(data_code::kNoSnapshots));
+  backup.parts.at(0).has_snapshots = true;
+  EXPECT_THAT(world.risks(), ElementsAre(data_code::kLongPause));
+  backup.key = "earlier";
+  backup.cluster = "haven";
+  EXPECT_THAT(world.risks(), IsEmpty()) << "a restore has brought it from another cluster";
+  backup.cluster = "harbor";
+  EXPECT_THAT(world.risks(), ElementsAre(data_code::kOtherKey));
+  world.now += 3 * kDay;
+  EXPECT_THAT(world.risks(), IsEmpty());
 }
 
 TEST(DataJobs, ARestoreReplacesOnlyItsScope) {

@@ -34,7 +34,8 @@ int finish_job(Context& context, const AppsCommand& command, Apps& apps, const s
   if (!job.ok()) return command.end_wait(job.error());
   if (command.json) context.print(json_text(json_of(*job), 2) + "\n");
   for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
-  return context.exit_code(conclude(*job));
+  const Status<> concluded = conclude(*job);
+  return concluded.ok() ? 0 : command.end_wait(concluded.error());
 }
 
 Status<> conclude_backup(Apps& apps, const DataJobReport& job) {
@@ -46,13 +47,20 @@ Status<> conclude_backup(Apps& apps, const DataJobReport& job) {
   return {};
 }
 
-Status<> conclude_check(Apps& apps, const DataJobReport& job) {
+Status<> conclude_check(Apps& apps, const DataJobReport& job, const std::optional<pki::PrivateKey>& root) {
   if (job.state == DataJobState::kFailed)
     return fail_with(Error::kOther, fmt::format("The backups of {} failed their check", job.app), job.error);
+  if (root) TRY(cluster::check_sealed_passwords(apps, job.app, *root));
   if (!job.warnings.empty())
     return fail_with(Error::kOther, fmt::format("Not all backups of {} were checked", job.app),
                      fmt::format("To try one of them, run \"terrace apps restore -into=OTHER {} BACKUP\".", job.app));
-  apps.reporter.say(fmt::format("All backups of {} were read, and none is damaged.", job.app));
+  apps.reporter.say(
+      fmt::format("All backups of {} were read, and none is damaged.{}", job.app, root ? " certs/ opens them." : ""));
+  if (!job.untried.empty()) {
+    apps.reporter.caution("No restore was tried. " + job.untried);
+  } else if (!job.source.empty()) {
+    apps.reporter.say(fmt::format("The trial restore of {} worked.", job.source));
+  }
   return {};
 }
 
@@ -89,6 +97,10 @@ Status<> conclude_restore(Apps& apps, const DataJobReport& job, const std::strin
     return fail_with(Error::kOther, "Failed to restore " + job.app, job.error + " Its data is as it was.");
   return fail_with(Error::kOther, fmt::format("The restore of {} is incomplete", job.app),
                    fmt::format("{} Some or all of its data was replaced.{}", job.error, undo));
+}
+
+cluster::CertsFolder own_certs(Context& context) {
+  return {.ask_passphrase = [&context] { return ask_passphrase(context, false); }};
 }
 
 std::string ago(const Context& context, int64_t time) {
@@ -230,24 +242,30 @@ int apps_backup_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps backup [options] NAME",
       "Backs up an application's local volumes, its database, its version and its secrets. The tasks that write "
-      "to a volume are paused while its last changes are saved.");
+      "to a volume are paused for a snapshot of the disk. Older nodes pause them while the last changes are saved.");
   AppsCommand command(context, flags);
-  flags.boolean("check", &checks, "Take no backup, but read all existing ones back.");
+  flags.boolean(
+      "check", &checks,
+      "Take no backup. Read all existing ones, load the newest dump into a scratch database, and try certs/.");
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   const std::string& app = command.rest[0];
   return command.run(true, [&](Apps& apps) -> Result<int> {
+    std::optional<pki::PrivateKey> root;
+    if (checks && !command.detach) root = TRY(cluster::root_key_for_check(apps, own_certs(context)));
     const std::string id = TRY(cluster::request_backup(apps, app, checks ? DataJobKind::kCheck : DataJobKind::kBackup));
     apps.reporter.say((checks ? "Checking the backups of " : "Backing up ") + app);
     return finish_job(context, command, apps, id, [&](const DataJobReport& job) {
-      return checks ? conclude_check(apps, job) : conclude_backup(apps, job);
+      return checks ? conclude_check(apps, job, root) : conclude_backup(apps, job);
     });
   });
 }
 
 int apps_backups_command(Context& context, const Arguments& arguments) {
   std::string from;
-  Flags flags("apps backups [options] NAME", "Lists the backups of an application. It needs only their bucket.");
+  Flags flags(
+      "apps backups [options] NAME",
+      "Lists the backups of an application, and says when a restore last worked. The list needs only their bucket.");
   AppsCommand command(context, flags);
   flags.nonempty("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
   flags.boolean("json", &command.json, "Print the list as JSON.");
@@ -255,16 +273,20 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
   const std::string& app = command.rest[0];
   return command.run(false, [&](Apps& apps) -> Status<> {
     const std::vector<AppBackup> backups = TRY(cluster::list_backups(apps, cluster::backup_bucket(apps, from), app));
+    const std::optional<RestoreHistory> restores = from.empty() ? cluster::read_restores(apps, app) : std::nullopt;
     nlohmann::json list = nlohmann::json::array();
     std::vector<std::vector<std::string>> rows = {{"BACKUP", "TAKEN", "KIND", "VERSION", "SIZE", "PAUSE", "DATA"}};
     for (const AppBackup& each : backups) {
       list.push_back(json_of(each));
+      if (restores && restores->backup == each.id) list.back()["restored"] = json_of(*restores);
       rows.push_back({each.id, ago(context, each.time), to_string(each.kind), each.version,
                       cluster::size_text(each.bytes()), fmt::format("{} s", each.pause()), cluster::contents_of(each)});
     }
     const std::string text = backups.empty() ? app + " has no backups.\n" : table_text(rows, context.terminal.color());
     context.print(command.json ? json_text(list, 2) + "\n" : text);
     if (backups.empty() || command.json) return {};
+    apps.reporter.say(restores ? cluster::restores_text(apps, app, *restores)
+                               : "Only the running cluster knows when a restore last worked.");
     for (const std::string& warning : backups.back().warnings) apps.reporter.caution(warning);
     return {};
   });
@@ -272,13 +294,14 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
 
 int apps_restore_command(Context& context, const Arguments& arguments) {
   cluster::RestoreOptions options;
+  options.certs = own_certs(context);
   std::vector<std::string> nodes, volumes;
   bool database = false;
   Flags flags(
       "apps restore [options] NAME [BACKUP]",
       "Replaces an application's volumes and database by those of a backup, by default the newest whole one. The "
-      "application "
-      "is stopped and backed up first, and runs its migrations afterwards. One that is not deployed also gets the "
+      "application is stopped and backed up first, and runs its migrations afterwards. One that is not deployed also "
+      "gets the "
       "backup's version and secrets. After an interruption, run the same command again.");
   AppsCommand command(context, flags);
   flags.list("volume", &volumes, "VOLUME", "Restore only this volume. Can be repeated, and combined with -database.");
@@ -288,7 +311,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   flags.nonempty("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
   flags.nonempty("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
-  flags.nonempty("certs", &options.certs, "DIR",
+  flags.nonempty("certs", &options.certs.path, "DIR",
                  "The folder certs/ of the cluster that took the backup, if it is another one.");
   flags.boolean("skip-backup", &options.skips_backup, "Don't back up the present data first.");
   flags.boolean("auto-approve", &options.is_approved, "Don't ask for confirmation.");
@@ -300,7 +323,6 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   if (command.rest.size() == 2) options.backup = command.rest[1];
   options.scope.only = {volumes.begin(), volumes.end()};
   if (database) options.scope.only.insert(kDatabasePart);
-  options.ask_passphrase = [&] { return ask_passphrase(context, false); };
   return command.run(true, [&](Apps& apps) -> Result<int> {
     options.node = TRY(one_node(nodes));
     TRY(check_restore_options(options, command));
@@ -310,7 +332,11 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
         TRY(await_secrets(apps, *restore.deploy, command.timeout));
       return conclude_restore(apps, job, undo_advice(job, restore.undo, options.takes_secrets));
     };
+    bool is_starting = false;
     const int code = finish_job(context, command, apps, restore.job, conclude, [&](const DataJobReport& job) {
+      if (const std::string undo = undo_advice(job, restore.undo, options.takes_secrets);
+          job.is_starting && !std::exchange(is_starting, true))
+        apps.reporter.say("  The data is in place." + undo);
       return cluster::set_restored_secrets(apps, job, restore);
     });
     if (!restore.secrets.empty())

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "base/clock.h"
 #include "compose/cron.h"
 #include "compose/labels.h"
@@ -45,14 +46,13 @@ bool has_earlier_data(const DataView& view, const AppBackup& backup) {
 using BackupSeries = std::vector<const AppBackup*>;  // the newest first
 
 // Divides backups into those that may push each other out: of one kind, with the same parts, and of the same database.
+// A dump of version 0.2 has no identity, so it may be of any.
 std::vector<BackupSeries> series_of(const DataView& view, const std::vector<const AppBackup*>& backups) {
   std::map<std::tuple<BackupKind, std::set<std::string>, std::string>, BackupSeries> series;
-  std::string database = "unknown";  // a dump without an identity has that of the next one
   for (const AppBackup* backup : std::views::reverse(backups)) {
     const std::optional<BackupPart>& dump = backup->database;
-    if (dump && !dump->identity.empty()) database = dump->identity;
     if (!has_earlier_data(view, *backup))
-      series[{backup->kind, backup->missing, dump ? database : ""}].push_back(backup);
+      series[{backup->kind, backup->missing, dump ? "of " + dump->identity : ""}].push_back(backup);
   }
   std::vector<BackupSeries> all;
   all.reserve(series.size());
@@ -96,6 +96,16 @@ std::vector<const AppBackup*> own_backups(const DataView& view, const std::strin
     if (backup.key == state.key && !state.doomed.contains(backup.id)) own.push_back(&backup);
   }
   return own;
+}
+
+const AppBackup* backup_to_try(const std::vector<const AppBackup*>& own) {
+  const AppBackup* partial = nullptr;
+  for (const AppBackup* backup : std::views::reverse(own)) {
+    if (!backup->has_data()) continue;
+    if (!backup->missing.contains(kDatabasePart)) return backup;
+    if (partial == nullptr) partial = backup;
+  }
+  return partial;
 }
 
 std::set<std::string> expired_backups(const DataView& view, const std::string& app, const BackupState& state) {
@@ -157,6 +167,37 @@ std::vector<DataProblem> backup_problems(const DataView& view, const std::string
   // A run on a lost node keeps its lock for half an hour, which costs two attempts.
   if (state.prune.failures > 2) problems.push_back({app, data_code::kFailed, state.prune.error});
   return problems;
+}
+
+std::vector<DataProblem> backup_risks(const DataView& view, const std::string& cluster, const std::string& app,
+                                      const BackupState& state) {
+  std::vector<DataProblem> risks;
+  if (!view.stacks.backups || view.backups == nullptr || !view.backups->contains(app) || state.key.empty())
+    return risks;
+  const BackupSettings& settings = *view.stacks.backups;
+  // Until the new key's backups reach as far back as they should.
+  const auto is_locked_out = [&](const AppBackup& each) {
+    return each.key != state.key && each.cluster == cluster &&
+           std::cmp_less((view.now - each.time) / kSecondsOfDay, settings.keep);
+  };
+  if (const int64_t count = std::ranges::count_if(view.backups->at(app), is_locked_out); count > 0)
+    risks.push_back({app, data_code::kOtherKey,
+                     fmt::format("The parameter /{}/backups/key was deleted or changed after {}. The cluster "
+                                 "can't check those, and a restore needs certs/ of their time.",
+                                 cluster, count_text(count, "recent backup"))});
+  const std::vector<const AppBackup*> own = own_backups(view, app, state);
+  if (own.empty() || !view.is_deployed(app)) return risks;
+  if (!state.restores.untried.empty()) risks.push_back({app, data_code::kUntried, state.restores.untried});
+  for (const BackupPart& part : own.back()->parts) {
+    if (2 * part.pause <= settings.max_pause || view.node_of(part.instance) == nullptr) continue;
+    risks.push_back(
+        {app, part.has_snapshots ? data_code::kLongPause : data_code::kNoSnapshots,
+         fmt::format("Its tasks on {} were paused for {} seconds. At {} (max_pause in backups), the backup fails. {}",
+                     part.instance, part.pause, settings.max_pause,
+                     part.has_snapshots ? "The disk may be too full for a snapshot."
+                                        : "A new node takes a snapshot of its disk, and hardly pauses them.")});
+  }
+  return risks;
 }
 
 }  // namespace terrace::node

@@ -7,6 +7,7 @@
 #include "base/try.h"
 #include "compose/files.h"
 #include "node/apps/data/backup_keys.h"
+#include "node/apps/data/scratch_databases.h"
 #include "node/apps/state/parameters.h"
 #include "node/database/postgres.h"
 #include "node/docker/labels.h"
@@ -41,26 +42,38 @@ Task<Result<RunAccess>> DataAccess::with_password(RunAccess access, std::string 
   co_return access;
 }
 
-// The application's own login reaches no other database.
-Task<Result<RunAccess>> DataAccess::database_access(std::string app, bool dumps) {
-  const std::string parameter = secret_parameter(settings_.cluster, app, kDatabaseSecret);
-  const Result<std::optional<SecretValue>> stored = co_await read_secret(client_, parameter);
+Task<Result<DatabaseLogin>> read_database_login(aws::Client& client, std::string cluster, std::string app) {
+  const std::string parameter = secret_parameter(cluster, app, kDatabaseSecret);
+  const Result<std::optional<SecretValue>> stored = co_await read_secret(client, parameter);
   if (!stored.ok()) co_return access_error(stored.error());
   const std::optional<SecretValue>& url = *stored;
   if (!url) co_return fail_with(Error::kRefused, "the database does not exist yet");
   Result<std::map<std::string, std::string>> variables = libpq_variables(url->value);
   if (!variables.ok()) co_return fail_with(Error::kRefused, variables.error().message);
   const std::string password = variables->extract("PGPASSWORD").mapped();
-  RunAccess access{settings_.psql_image, *variables};
+  co_return DatabaseLogin{*variables, password, parameter + " " + url->version};
+}
+
+// Neither the application's login nor that of a trial reaches another database.
+Task<Result<RunAccess>> DataAccess::database_access(DataJob job) {
+  Result<DatabaseLogin> login = co_await read_database_login(client_, settings_.cluster, job.request.app);
+  if (!login.ok()) co_return Failure{login.error()};
+  if (job.step().kind == DataStep::kTrial) {
+    const Result<std::string> password = co_await scratch_password(client_, settings_.cluster, job);
+    if (!password.ok()) co_return access_error(password.error());
+    login->variables["PGUSER"] = login->variables["PGDATABASE"] = scratch_name(job.request.app);
+    login->password = *password;
+    login->identity = "trial " + job.id;
+  }
+  RunAccess access{settings_.psql_image, login->variables};
   if (access.image.empty()) {
-    const std::string host = variables->at("PGHOST");
+    const std::string host = login->variables.at("PGHOST");
     const Result<std::optional<int>> found = co_await find_postgres_version(client_, settings_.cluster, host);
     if (!found.ok()) co_return access_error(found.error());
     const std::optional<int>& version = *found;
-    access.image = version ? postgres_image(*version, dumps) : kDefaultPsqlImage;
+    access.image = version ? postgres_image(*version, job.step().kind == DataStep::kDump) : kDefaultPsqlImage;
   }
-  const std::string identity = parameter + " " + url->version;
-  co_return co_await with_password(access, identity, password);
+  co_return co_await with_password(access, login->identity, login->password);
 }
 
 Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSettings backups, std::string app,
@@ -85,7 +98,7 @@ Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSe
 
 Task<Result<RunAccess>> DataAccess::access_for(DataJob job, std::optional<BackupSettings> backups, std::string key) {
   const DataStep::Kind kind = job.step().kind;
-  if (needs_database(kind)) co_return co_await database_access(job.request.app, kind == DataStep::kDump);
+  if (needs_database(kind)) co_return co_await database_access(job);
   const RunAccess access{backups && !backups->restic_image.empty() ? backups->restic_image : kDefaultResticImage};
   if (!needs_repository(kind)) co_return access;
   if (!backups) co_return fail_with(Error::kRefused, "the cluster has no backups");

@@ -1,6 +1,7 @@
 // Gives the runs of jobs their images, addresses and passwords. A password reaches a run as a secret of Docker.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "aws/client.h"
@@ -9,6 +10,15 @@
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
+
+struct DatabaseLogin {
+  std::map<std::string, std::string> variables;  // of libpq, without the password
+  std::string password;
+  std::string identity;  // changes with the password, and is no secret
+};
+
+// Reads the application's secret. Fails with kRefused if trying again is useless.
+Task<Result<DatabaseLogin>> read_database_login(aws::Client& client, std::string cluster, std::string app);
 
 class DataAccess {
  public:
@@ -21,7 +31,7 @@ class DataAccess {
   Task<Status<>> remove_secrets();
 
  private:
-  Task<Result<RunAccess>> database_access(std::string app, bool dumps);
+  Task<Result<RunAccess>> database_access(DataJob job);
   Task<Result<RunAccess>> repository_access(RunAccess access, BackupSettings backups, std::string app, std::string key);
   // `identity` changes with the password, and is no secret.
   Task<Result<RunAccess>> with_password(RunAccess access, std::string identity, std::string password);

@@ -12,6 +12,7 @@
 #include "compose/files.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/step_text.h"
 #include "node/apps/tasks/placement.h"
 #include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
@@ -58,10 +59,24 @@ bool must_be_finished(const DataJob& job) {
   return job.step().kind == Kind::kSwap || (job.step().kind == Kind::kLoad && job.has_replaced);
 }
 
-void add_error(DataJob& job, std::string why) {
+void add_sentence(std::string& text, const DataJob& job, std::string why) {
   const bool begins_with_name = why.find_first_of("_-") < why.find(' ') || why.starts_with(job.request.app + " ");
   if (!begins_with_name) why[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(why[0])));
-  job.error += (job.error.empty() ? "" : " ") + why + (why.ends_with('.') ? "" : ".");
+  text += (text.empty() ? "" : " ") + why + (why.ends_with('.') ? "" : ".");
+}
+
+void add_error(DataJob& job, std::string why) {
+  add_sentence(job.error, job, std::move(why));
+}
+
+void note_restore(const DataView& view, DataBook& book, const DataJob& job) {
+  const std::optional<AppBackup>& source = job.request.source;
+  if (!source || !book.apps.contains(source->app)) return;
+  RestoreHistory& history = book.apps.at(source->app).restores;
+  const bool is_trial = job.request.kind == DataJobKind::kCheck;
+  if (is_trial) history.untried = job.untried;
+  if (job.error.empty() && job.untried.empty() && job.request.scope.is_whole())
+    history = {view.now, source->id, is_trial};
 }
 
 void end_job(const DataView& view, DataBook& book, DataJob& job) {
@@ -70,6 +85,7 @@ void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.stopped.clear();
   job.steps.clear();
   job.since = view.now;
+  note_restore(view, book, job);
   const auto state = book.apps.find(job.request.app);
   if (state == book.apps.end()) return;
   if (job.request.kind == DataJobKind::kBackup) state->second.is_partial = job.is_recorded && job.backup.is_partial();
@@ -152,6 +168,34 @@ bool leaves_part_out(DataJob& job) {
   return true;
 }
 
+Result<DataSteps> check_steps(const DataView& view, const BackupState& state, DataJob& job) {
+  if (view.backups == nullptr) return Failure{std::string("the backups can't be listed")};
+  const AppBackup* tried = backup_to_try(own_backups(view, job.request.app, state));
+  if (tried == nullptr) return DataSteps();
+  const std::string instance = TRY(any_node(view));
+  job.request.source = *tried;
+  DataSteps steps = {{Kind::kCheck, instance}};
+  if (const std::optional<BackupPart>& dump = tried->database; dump && view.has_database(tried->app)) {
+    steps.insert(steps.end(), {{Kind::kFetchDump, instance, {}, dump->snapshot},
+                               {Kind::kOpenTrial},
+                               {Kind::kTrial, instance},
+                               {Kind::kCloseTrial},
+                               {Kind::kDiscard, instance}});
+  } else if (dump) {
+    add_sentence(job.untried, job, "the application no longer has a database");
+  }
+  return steps;
+}
+
+// Returns whether the failure of the present step leaves open if a restore would work.
+bool leaves_untried(const DataJob& job, StepEffect effect) {
+  if (job.request.kind != DataJobKind::kCheck) return false;
+  const Kind kind = job.step().kind;
+  if (kind == Kind::kFetchDump || kind == Kind::kTrial)
+    return effect == StepEffect::kNotBegun || effect == StepEffect::kUnknown;
+  return kind == Kind::kOpenTrial || (kind == Kind::kCloseTrial && !job.untried.empty());
+}
+
 Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state, DataJob& job) {
   const std::string& app = job.request.app;
   switch (job.request.kind) {
@@ -166,10 +210,7 @@ Result<DataSteps> steps_after_preparing(const DataView& view, BackupState& state
       state.doomed.merge(expired_backups(view, app, state));
       return DataSteps{{Kind::kExpire}, {Kind::kForget, TRY(any_node(view))}};
     default:
-      if (view.backups == nullptr) return Failure{std::string("the backups can't be listed")};
-      const std::vector<const AppBackup*> own = own_backups(view, app, state);
-      if (std::ranges::none_of(own, &AppBackup::has_data)) return DataSteps();
-      return DataSteps{{Kind::kCheck, TRY(any_node(view))}};
+      return check_steps(view, state, job);
   }
 }
 
@@ -183,6 +224,7 @@ Result<DataSteps> steps_after_holding(const DataView& view, const DataJob& job) 
 BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult& result) {
   const DataStep& step = job.step();
   BackupPart part{result.snapshot, result.bytes, step.instance, step.volumes, result.pause};
+  part.has_snapshots = result.has_snapshots;
   for (const std::string& volume : step.volumes) {
     const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.instance);
     if (copy == nullptr) continue;
@@ -237,6 +279,7 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
     return view.is_ready(job.request.instance) ? back : DataSteps();
   }
   DataSteps steps;
+  if (step.kind == Kind::kOpenTrial || step.kind == Kind::kTrial) steps.push_back({Kind::kCloseTrial});
   // The ledger has the other nodes' copies already, so they must get their files.
   for (size_t i = job.next + 1; i < job.steps.size() && step.kind == Kind::kSwap; ++i) {
     if (job.steps[i].kind == Kind::kSwap) steps.push_back(job.steps[i]);
@@ -299,6 +342,20 @@ Status<> check_overwritten(const DataView& view, const DataJob& job) {
   return {};
 }
 
+// A restore waits neither for a weekly trial, nor for the tasks of the restore that it replaces.
+void make_way(const DataView& view, DataBook& book, const DataRequest& request) {
+  if (request.kind != DataJobKind::kRestore || view.now - request.time >= kRequestLifeSeconds) return;
+  for (DataJob& job : book.jobs) {
+    if (!job.is_active()) continue;
+    const Kind kind = job.step().kind;
+    const bool is_trial = job.is_automatic && (kind == Kind::kFetchDump || kind == Kind::kTrial);
+    if (is_trial && concerns(request, job.request.app))
+      fail_step(view, book, job, "a restore was requested", StepEffect::kNotBegun);
+    if (kind == Kind::kRedeploy && job.request.app == request.app)
+      fail_step(view, book, job, "another restore has taken its place before all tasks ran");
+  }
+}
+
 }  // namespace
 
 void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book) {
@@ -307,8 +364,10 @@ void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& 
   follow_schedules(view, book);
   forget_obsolete_copies(view, book);
   for (const auto& [id, request] : requests) {
+    if (std::ranges::count(book.jobs, id, &DataJob::id) > 0) continue;
+    make_way(view, book, request);
     const bool must_wait = is_busy(book, request.app) || (request.source && is_busy(book, request.source->app));
-    if (!must_wait && std::ranges::count(book.jobs, id, &DataJob::id) == 0) add_job(view, book, id, request, false);
+    if (!must_wait) add_job(view, book, id, request, false);
   }
   begin_cleanups(view, book);
   // restic takes a good part of a small node.
@@ -341,7 +400,7 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   const Kind kind = job.step().kind;
   if (kind == Kind::kDiscard || kind == Kind::kRemove) return go_on(view, book, job);
   // PostgreSQL has rolled it back.
-  if (kind == Kind::kLoad && effect == StepEffect::kNone && job.attempt == 0) job.has_replaced = false;
+  if (kind == Kind::kLoad && !is_lost && effect != StepEffect::kPartial && job.attempt == 0) job.has_replaced = false;
   const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !(is_move(job) && job.holds);
   if (is_worth_repeating ||
       ((is_lost || kind == Kind::kSwap) && must_be_finished(job) && view.node_of(job.step().instance) != nullptr)) {
@@ -350,7 +409,11 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
     job.obstacle = why;
     return;
   }
-  add_error(job, job.step().is_run() ? fmt::format("{} failed: {}", step_text(job), why) : why);
+  const bool names_step = job.step().is_run() || kind == Kind::kOpenTrial || kind == Kind::kCloseTrial;
+  add_sentence(leaves_untried(job, effect) ? job.untried : job.error, job,
+               names_step ? fmt::format("{} failed: {}", step_text(job), why) : why);
+  if (kind == Kind::kTrial && !job.error.empty())
+    add_error(job, "a restore would fail, too. Fix the cause in the database, take a backup, and check again");
   if (leaves_part_out(job)) return go_on(view, book, job);
   const DataSteps cleanup = steps_after_failure(view, job);
   job.steps.resize(job.next + 1);
@@ -383,6 +446,19 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* 
   spec["Labels"].erase(kStoppedLabel);
   spec["Mode"]["Replicated"]["Replicas"] = replicas;
   return spec;
+}
+
+bool may_hold(const DataView& view, const DataBook& book, const DataJob& job) {
+  const std::string& app = job.request.app;
+  if (view.is_settled(app)) return true;
+  const DataJob* last = nullptr;
+  for (const DataJob& each : book.jobs) {
+    if (each.request.app == app && each.request.kind == DataJobKind::kRestore && !each.is_active()) last = &each;
+  }
+  // Migrations begin whether or not the application is held.
+  return job.request.kind == DataJobKind::kRestore && last != nullptr && last->has_replaced &&
+         last->state == DataJobState::kFailed && view.is_deployed(app) &&
+         view.records.at(app).stage != AppStage::kMigrations;
 }
 
 Run run_of(const DataJob& job) {
@@ -444,42 +520,6 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
         fmt::format("{} does not start on {}{}{}", each.name, instance, each.why.empty() ? "" : ": ", each.why)};
   }
   return true;
-}
-
-std::string step_text(const DataJob& job) {
-  static const std::map<Kind, const char*> kTexts = {
-      {Kind::kPrepare, "Preparing"},
-      {Kind::kCreate, "Deploying {app} without tasks"},
-      {Kind::kHold, "Waiting for the deploys and runs of {app}"},
-      {Kind::kStop, "Stopping the tasks"},
-      {Kind::kRecord, "Saving the version and the secrets"},
-      {Kind::kSwitch, "Assigning {volumes} to {node}"},
-      {Kind::kRelease, "Updating the list of volumes"},
-      {Kind::kStart, "Starting the tasks on {node}"},
-      {Kind::kRedeploy, "Running the migrations, and starting the tasks"},
-      {Kind::kRemove, "Removing {app} again"},
-      {Kind::kExpire, "Deleting expired backups"},
-      {Kind::kPull, "Pulling the image of {service} on {node}"},
-      {Kind::kClaim, "Creating {volumes} on {node}"},
-      {Kind::kConnect, "Connecting to the database from {node}"},
-      {Kind::kDump, "Dumping the database on {node}"},
-      {Kind::kSaveDump, "Saving the dump on {node}"},
-      {Kind::kSave, "Saving {volumes} on {node}"},
-      {Kind::kCopyOut, "Copying {volumes} from {node}"},
-      {Kind::kCopyIn, "Copying {volumes} to {node}"},
-      {Kind::kFetch, "Fetching {volumes} to {node}"},
-      {Kind::kFetchDump, "Fetching the dump to {node}"},
-      {Kind::kLoad, "Loading the database from {node}"},
-      {Kind::kSwap, "Replacing the files of {volumes} on {node}"},
-      {Kind::kDiscard, "Cleaning up on {node}"},
-      {Kind::kErase, "Deleting the files of {volumes} on {node}"},
-      {Kind::kCheck, "Reading the backups on {node}"},
-      {Kind::kForget, "Pruning the repository on {node}"},
-      {Kind::kOther, "Taking a step of a later version"}};
-  const DataStep& step = job.step();
-  return fmt::format(
-      fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
-      fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));
 }
 
 std::string progress_text(const DataJob& job) {

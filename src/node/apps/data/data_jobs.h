@@ -26,10 +26,11 @@ struct StepResult {
   bool is_sealed = false;
   std::string identity = {};  // of the dumped database
   std::vector<std::string> warnings = {};
+  bool has_snapshots = false;  // see BackupPart
 };
 
-// What a failed step has done.
-enum class StepEffect : uint8_t { kNone, kUnknown, kPartial };
+// What a failed step has done. With kNotBegun, its failure says nothing about the data either.
+enum class StepEffect : uint8_t { kNone, kUnknown, kPartial, kNotBegun };
 
 // Begins the requested jobs, by their IDs, and those that are due. Forgets what is over.
 void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book);
@@ -46,6 +47,9 @@ void note_dead_run(DataBook& book, const Run& run);
 // null.
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service);
 
+// Returns whether the application's deploy lets the job hold it. The undo of a restore does not wait for the tasks.
+bool may_hold(const DataView& view, const DataBook& book, const DataJob& job);
+
 // Returns the run of the job's present step.
 Run run_of(const DataJob& job);
 // Returns whether all tasks have ended that must not run during the job's present step.
@@ -55,9 +59,7 @@ Result<bool> may_run(const DataView& view, const DataJob& job);
 // Returns whether the services of a move run again. Fails if they will not.
 Result<bool> have_started(const DataView& view, const DataJob& job, const std::vector<ServiceView>& services);
 
-// Returns what the job is doing, such as "Saving shop_data on i-1".
-std::string step_text(const DataJob& job);
-// The same, with the reason for which it waits or repeats its step.
+// Returns what the job is doing, with the reason for which it waits or repeats its step.
 std::string progress_text(const DataJob& job);
 
 }  // namespace terrace::node

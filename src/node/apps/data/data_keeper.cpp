@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/try.h"
 #include "node/apps/compat/compose.h"
+#include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
@@ -26,7 +27,8 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
 
 StepEffect effect_of(const Error& error, const Run* run) {
   if (error.code == Error::kInterrupted) return StepEffect::kUnknown;
-  return run != nullptr && run->exit_code == kPartlyLoaded ? StepEffect::kPartial : StepEffect::kNone;
+  if (run == nullptr || run->exit_code.value_or(kNotTried) == kNotTried) return StepEffect::kNotBegun;
+  return run->exit_code == kPartlyLoaded ? StepEffect::kPartial : StepEffect::kNone;
 }
 
 }  // namespace
@@ -84,8 +86,11 @@ const AppBackups* DataKeeper::backups() const {
 void DataKeeper::add_to(AppsReport& report) const {
   if (!is_loaded() || !parts_.volumes.is_loaded() || !parts_.stacks.was_read()) return;
   add_data_report(report, view(), book_.value());
-  if (parts_.stacks.settings().backups)
-    std::ranges::move(index_.problems(), std::back_inserter(report.data.value().problems));
+  if (!parts_.stacks.settings().backups) return;
+  DataReport& data = report.data.value();
+  std::ranges::move(index_.problems(), std::back_inserter(data.problems));
+  for (const auto& [app, state] : book_.value().apps)
+    std::ranges::move(backup_risks(view(), parts_.settings.cluster, app, state), std::back_inserter(data.risks));
 }
 
 Task<Status<>> DataKeeper::read_requests() {
@@ -124,7 +129,7 @@ Task<Status<>> DataKeeper::write(DataBook next) {
   for (const DataJob& job : next.jobs) {
     const auto known = std::ranges::find(before, job.id, &DataJob::id);
     if (known != before.end() && *known == job) continue;
-    const std::string end = job.error.empty() ? "done" : job.error;
+    const std::string end = job.error.empty() ? "done" + (job.untried.empty() ? "" : ". " + job.untried) : job.error;
     parts_.log.write(LogLevel::kInfo, fmt::format("{} {} of {}: {}", to_string(job.request.kind), job.id,
                                                   job.request.app, job.is_active() ? progress_text(job) : end));
     parts_.hurry();

@@ -10,6 +10,7 @@
 
 #include "node/apps/data/backup_index.h"
 #include "node/apps/data/data_access.h"
+#include "node/apps/data/scratch_databases.h"
 #include "node/apps/placement/volume_keeper.h"
 #include "node/apps/runs/run_keeper.h"
 #include "node/apps/state/desired_state.h"
@@ -33,6 +34,8 @@ class DataKeeper final : public DataRuns {
     RunKeeper& runs;
     Log& log;
     std::function<void()> hurry;  // asks for the next pass without a pause
+    Processes& processes;
+    std::string docker_socket;
   };
   explicit DataKeeper(Parts parts) : parts_(std::move(parts)) {}
 
@@ -80,6 +83,7 @@ class DataKeeper final : public DataRuns {
   CachedRecord<DataBook> book_{parts_.store, kDataBook};
   BackupIndex index_{parts_.loop.clock(), parts_.tasks, parts_.client};
   DataAccess access_{parts_.client, parts_.docker, parts_.settings};
+  ScratchDatabases scratch_{parts_.client, parts_.processes, parts_.random, parts_.settings, parts_.docker_socket};
   std::map<std::string, DataRequest> requests_;  // by ID
   bool lists_requests_ = true;
   bool may_have_secrets_ = false;

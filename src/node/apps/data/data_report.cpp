@@ -40,6 +40,7 @@ DataJobReport job_report(const DataJob& job) {
   report.has_replaced = job.has_replaced;
   report.scope = job.request.scope;
   report.warnings = job.warnings;
+  report.untried = job.untried;
   if (job.request.kind == DataJobKind::kMove && job.request.volume.empty()) report.instances = {job.request.instance};
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
@@ -90,6 +91,7 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
   }
   for (const auto& [app, state] : book.apps) {
     std::ranges::move(backup_problems(view, app, state), std::back_inserter(data.problems));
+    if (state.restores != RestoreHistory()) data.restores[app] = state.restores;
     const std::vector<const AppBackup*> own = own_backups(view, app, state);
     if (!own.empty() && std::ranges::none_of(own, &AppBackup::is_sealed)) data.unsealed.insert(app);
     for (const AppBackup* backup : own) {

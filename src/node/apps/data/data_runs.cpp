@@ -29,10 +29,6 @@ using Json = nlohmann::json;
 constexpr const char* kNoProgram = "/terrace-pulls-this-image";  // so that nothing of the image runs
 constexpr uint64_t kCheckedParts = 10;
 
-std::string data_script(std::string_view name) {
-  return std::string(std::ranges::find(data_scripts(), name, &EmbeddedFile::path)->content);
-}
-
 // A volume that a run creates gets the driver and the labels that its services would give it.
 Json volume_mount(const DataView& view, const std::string& app, const std::string& volume) {
   Json options{{"Labels", {{kStackLabel, app}}}};
@@ -53,7 +49,26 @@ Json data_mounts_of(const DataView& view, const DataJob& job) {
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
   if (step.volumes.empty() && step.kind != DataStep::kCheck && step.kind != DataStep::kForget)
     mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
+  if (step.kind == DataStep::kSave)
+    mounts.push_back({{"Type", "volume"},
+                      {"Source", kDumpVolumePrefix + job.request.app + kSnapshotVolumeSuffix},
+                      {"Target", "/snapshot"}});
   return mounts;
+}
+
+std::map<std::string, std::string> check_variables(const DataView& view, const BackupState& state, const DataJob& job) {
+  std::vector<std::string> all, tried;
+  for (const AppBackup* backup : own_backups(view, job.request.app, state)) {
+    for (const BackupPart& part : backup->parts) all.push_back(part.snapshot);
+    if (backup->database) all.push_back(backup->database->snapshot);
+  }
+  // Only a check of everything can clear a failure.
+  if (!job.is_automatic || state.check.failures > 0) return {{"SNAPSHOTS", joined(all, " ")}, {"SUBSET", "100%"}};
+  const AppBackup source = job.request.source.value_or(AppBackup());
+  std::ranges::transform(source.parts, std::back_inserter(tried), &BackupPart::snapshot);
+  return {{"SNAPSHOTS", joined(all, " ")},
+          {"SUBSET", fmt::format("{}/{}", (state.checks % kCheckedParts) + 1, kCheckedParts)},
+          {"TRIED", joined(tried, " ")}};
 }
 
 std::map<std::string, std::string> script_variables(const DataView& view, const DataBook& book, const DataJob& job) {
@@ -73,8 +88,11 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       return {{"SNAPSHOT", job.snapshot},
               {"PREVIOUS", job.attempt == 0 ? job.previous_snapshot : ""},
               {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
-    case DataStep::kFetch:
     case DataStep::kFetchDump:
+      if (job.request.kind != DataJobKind::kCheck) return {{"SNAPSHOT", step.snapshot}};
+      return {{"SNAPSHOT", step.snapshot},
+              {"TRIAL_BYTES", std::to_string(job.request.source.value().database.value().bytes)}};
+    case DataStep::kFetch:
       for (const std::string& volume : step.volumes) {
         const auto copy = std::ranges::find(step.copies, volume, &RestoredCopy::name);
         words.push_back(
@@ -83,15 +101,7 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       }
       return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
     case DataStep::kCheck:
-      for (const AppBackup* backup : own_backups(view, app, state)) {
-        for (const BackupPart& part : backup->parts) words.push_back(part.snapshot);
-        if (backup->database) words.push_back(backup->database->snapshot);
-      }
-      // Only a check of everything can clear a failure.
-      return {{"SNAPSHOTS", joined(words, " ")},
-              {"SUBSET", job.is_automatic && state.check.failures == 0
-                             ? fmt::format("{}/{}", state.checks % kCheckedParts + 1, kCheckedParts)
-                             : "100%"}};
+      return check_variables(view, state, job);
     case DataStep::kForget:
       // restic would take no tag for all snapshots.
       return {{"TAGS", fmt::format("{} {}", kDraftTag, fmt::join(state.doomed, " "))}};
@@ -153,6 +163,10 @@ Result<StepResult> read_postgres_output(const std::vector<LogLine>& lines) {
 
 }  // namespace
 
+std::string data_script(std::string_view name) {
+  return std::string(std::ranges::find(data_scripts(), name, &EmbeddedFile::path)->content);
+}
+
 bool needs_repository(DataStep::Kind kind) {
   using enum DataStep::Kind;
   return std::ranges::count(std::array{kSaveDump, kSave, kCopyOut, kCopyIn, kFetch, kFetchDump, kCheck, kForget},
@@ -160,7 +174,7 @@ bool needs_repository(DataStep::Kind kind) {
 }
 
 bool needs_database(DataStep::Kind kind) {
-  return kind == DataStep::kConnect || kind == DataStep::kDump || kind == DataStep::kLoad;
+  return kind == DataStep::kConnect || kind == DataStep::kDump || kind == DataStep::kLoad || kind == DataStep::kTrial;
 }
 
 Result<std::map<std::string, std::string>> libpq_variables(const std::string& url) {
@@ -219,6 +233,7 @@ Result<StepResult> read_run_output(const DataStep& step, const Run& run, const s
                                                  &result.since, &result.pause)))
     return Failure{std::string("its result can't be read from the node")};
   result.bytes <<= 10U;
+  result.has_snapshots = std::ranges::count(lines, "disk snapshots=1", &LogLine::text) > 0;
   return result;
 }
 

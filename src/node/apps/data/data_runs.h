@@ -13,6 +13,11 @@ namespace terrace::node {
 inline constexpr const char* kDefaultResticImage = "ghcr.io/restic/restic:0.18.1";
 // The exit code of a load that has failed outside of a transaction.
 inline constexpr int kPartlyLoaded = 70;
+// The exit code of a step of a trial restore that says nothing about the backup, such as for lack of room.
+inline constexpr int kNotTried = 71;
+
+// Returns the text of a file in scripts/.
+std::string data_script(std::string_view name);
 
 // What a run needs beyond its job.
 struct RunAccess {

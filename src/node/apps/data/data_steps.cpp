@@ -132,7 +132,7 @@ DataKeeper::Progress DataKeeper::hold(DataJob& job, bool is_deploying) const {
   const std::string& app = job.request.app;
   const int64_t waited = view().now - job.since;
   if (!job.holds) {
-    job.holds = !is_deploying && view().is_settled(app);
+    job.holds = !is_deploying && may_hold(view(), book_.value(), job);
     return wait_for(false, job.holds ? 0 : waited, "a deploy of the application has not ended");
   }
   const auto is_own = [&](const Run& run) { return run.app == app && run.is_active() && run.kind != RunKind::kData; };
@@ -177,8 +177,12 @@ Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
     desired.who = "restore";
     desired.time = rfc3339(parts_.loop.clock().wall());
   }
-  if (kind == DataStep::kRedeploy && std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0)
-    desired.scales = job.request.scales;
+  if (kind == DataStep::kRedeploy && std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0) {
+    // An operator's scale may have waited for the restore.
+    const Scales& idle = job.request.first.scales;
+    std::erase_if(desired.scales, [&](const auto& each) { return idle.contains(each.first) && each.second == 0; });
+    desired.scales.merge(Scales(job.request.scales));
+  }
   desired.migrates = kind == DataStep::kRedeploy;
   desired.job = id;
   const Status<> written = co_await parts_.desired.write(app, desired);
@@ -201,6 +205,10 @@ Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying
       co_return in_background(job, [&] { return record(job.backup, bucket); });
     case DataStep::kExpire:
       co_return in_background(job, [&] { return expire(app, book_.value().apps.at(app).doomed, bucket); });
+    case DataStep::kOpenTrial:
+      co_return in_background(job, [&] { return scratch_.create(job); });
+    case DataStep::kCloseTrial:
+      co_return in_background(job, [&] { return scratch_.drop(app); });
     case DataStep::kHold:
       co_return hold(job, is_deploying);
     case DataStep::kStop:

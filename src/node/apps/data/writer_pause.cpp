@@ -1,6 +1,7 @@
 #include "node/apps/data/writer_pause.h"
 
 #include <algorithm>
+#include <map>
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
@@ -49,34 +50,23 @@ Task<Status<>> WriterPause::post(std::string container, std::string action) {
   co_return Status<>();
 }
 
-Task<Result<bool>> WriterPause::asks_for_pause(nlohmann::json backup) {
-  const std::string path = "/containers/" + text_at(backup, "Id") + "/logs?stdout=1&timestamps=1&details=1&tail=1";
+Task<Result<WriterPause::Request>> WriterPause::request_of(nlohmann::json backup) {
+  if (!is_backup(backup)) co_return Request::kNothing;
+  const std::string id = text_at(backup, "Id");
+  const std::string path = "/containers/" + id + "/logs?stdout=1&timestamps=1&details=1&tail=1";
   const Result<std::string, DockerError> output = co_await docker_.read(path, kLastLineBytes);
   if (!output.ok()) co_return Failure{output.error().message};
   const std::vector<LogLine> lines = log_lines(*output, "", {}).lines;
-  if (lines.empty() || lines.back().text != "pause") co_return false;
+  if (lines.empty()) co_return Request::kNothing;
   const Duration limit = std::chrono::seconds(number_at(object_at(backup, "Labels"), kPauseLabel)) + kPauseMargin;
-  co_return loop_.clock().wall() - aws::parse_timestamp(lines.back().time).value_or(Duration{0}) < limit;
+  if (loop_.clock().wall() - aws::parse_timestamp(lines.back().time).value_or(Duration{0}) >= limit)
+    co_return Request::kNothing;
+  if (lines.back().text == "snapshot" && !snapshots_.has_answered(id)) co_return Request::kSnapshot;
+  co_return lines.back().text == "pause" ? Request::kPause : Request::kNothing;
 }
 
-Task<Result<bool>> WriterPause::reconcile() {
-  std::string path = docker_path("/containers/json", {{"label", {kPauseLabel}}});
-  const DockerEngine::Response backups = co_await docker_.get(path);
-  if (!backups.ok()) co_return Failure{backups.error().message};
-  std::set<std::string> asking, volumes;
-  for (const nlohmann::json& backup : *backups) {
-    if (!is_backup(backup)) continue;
-    const Result<bool> asks = co_await asks_for_pause(backup);
-    warnings_.check("reading a backup's output", asks);
-    if (!asks.ok() || !*asks) continue;
-    asking.insert(text_at(backup, "Id"));
-    volumes.merge(mounted_volumes(backup));
-  }
-  std::erase_if(confirmed_, [&](const std::string& id) { return !asking.contains(id); });
-  if (asking.empty() && !may_have_paused_) co_return !backups->empty();
-
-  may_have_paused_ = true;
-  path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
+Task<Status<>> WriterPause::pause_writers(std::set<std::string> volumes) {
+  const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   for (const nlohmann::json& task : *tasks) {
@@ -86,10 +76,36 @@ Task<Result<bool>> WriterPause::reconcile() {
     const std::string action = must_pause ? "pause" : "unpause";
     CO_TRY(co_await post(text_at(task, "Id"), action));
   }
+  co_return Status<>();
+}
+
+Task<Result<bool>> WriterPause::reconcile() {
+  const std::string path = docker_path("/containers/json", {{"label", {kPauseLabel}}});
+  const DockerEngine::Response backups = co_await docker_.get(path);
+  if (!backups.ok()) co_return Failure{backups.error().message};
+  const Status<> released = co_await snapshots_.release(*backups);
+  warnings_.check("looking for the snapshots of backups", released);
+  std::map<std::string, Request> asking;  // by container
+  std::set<std::string> volumes;
+  for (const nlohmann::json& backup : *backups) {
+    const Result<Request> request = co_await request_of(backup);
+    warnings_.check("reading a backup's output", request);
+    if (!request.ok() || *request == Request::kNothing) continue;
+    asking[text_at(backup, "Id")] = *request;
+    volumes.merge(mounted_volumes(backup));
+  }
+  std::erase_if(confirmed_, [&](const std::string& id) { return !asking.contains(id); });
+  if (asking.empty() && !may_have_paused_) co_return !backups->empty();
+
+  may_have_paused_ = true;
+  CO_TRY(co_await pause_writers(volumes));
   may_have_paused_ = !asking.empty();
-  for (const std::string& id : asking) {
+  for (const nlohmann::json& backup : *backups) {
+    const std::string id = text_at(backup, "Id");
+    if (!asking.contains(id)) continue;
     if (!confirmed_.contains(id)) CO_TRY(co_await post(id, "kill?signal=USR1"));
     confirmed_.insert(id);
+    if (asking.at(id) == Request::kSnapshot) snapshots_.take(backup);
   }
   co_return !backups->empty();
 }

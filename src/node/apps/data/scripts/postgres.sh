@@ -7,6 +7,7 @@ PGPASSWORD=$(cat /run/secrets/password)
 export PGPASSWORD LC_ALL=C
 cd /database
 partly_loaded=70 # kPartlyLoaded
+not_tried=71     # kNotTried
 
 fail() {
   echo "Fatal: $*"
@@ -212,8 +213,34 @@ load() {
   echo "result identity="
 }
 
+# watch_room BYTES: ends the login's other sessions while the database is larger.
+watch_room() {
+  while sleep 1; do
+    [ "$(sql --command="SELECT pg_database_size(current_database()) > $1")" = t ] || continue
+    touch /tmp/full
+    sql --command="SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+      WHERE usename = SESSION_USER AND pid <> pg_backend_pid()" || true
+  done
+}
+
+# Loads the dump into the scratch database of trial.sql. A transaction could take all of the server's locks.
+trial() {
+  room=$(sql --command="SELECT substring(shobj_description(oid, 'pg_authid') FROM '[0-9]+') FROM pg_roles
+    WHERE rolname = SESSION_USER") || exit $not_tried
+  choose_entries
+  drop_script >/tmp/drop
+  : >/tmp/first
+  watch_room "$room" >/dev/null 2>&1 &
+  trap 'kill $!' EXIT
+  if replace_objects; then return; fi
+  [ -e /tmp/full ] || { cat /tmp/loaded && exit 1; }
+  echo "Fatal: the scratch database has outgrown its limit of $((room >> 20)) MiB"
+  exit $not_tried
+}
+
 case $1 in
   connect) query 'SELECT 1' >/dev/null ;;
   dump) dump ;;
   load) load ;;
+  trial) trial ;;
 esac

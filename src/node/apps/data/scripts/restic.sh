@@ -6,6 +6,7 @@ exec 2>&1
 export LC_ALL=C # names are bytes
 stage=.terrace-restore
 reread=false
+not_tried=71 # kNotTried
 
 fail() {
   echo "Fatal: $*"
@@ -16,8 +17,10 @@ fail() {
 save() {
   tag=$1 folder=$2
   shift 2
-  "$@" restic backup --tag "$tag" --host "$NODE" --force=$reread --exclude "/volumes/*/$stage" "$folder" \
-    >/tmp/saved 2>&1
+  "$@" restic backup --tag "$tag" --host "$NODE" --force=$reread --exclude "$(realpath "$folder")/*/$stage" \
+    "$folder" >/tmp/saved 2>&1 &
+  saving=$!
+  wait $saving # so that a trap runs at once
 }
 
 # Removes the locks that are 30 minutes old. Removes the others if all of them belong to DEAD_RUNS.
@@ -78,6 +81,7 @@ save_during_pause() {
   echo pause
   for _ in $(seq 300); do [ -n "$paused" ] || sleep 0.1; done
   [ -n "$paused" ] || fail "the node's agent did not pause the volumes' writers. If it is an older one, roll the workers"
+  trap '' USR1
   status=0
   touch_recent_files >/tmp/saved 2>&1 || status=$?
   touch /tmp/paused
@@ -88,9 +92,59 @@ save_during_pause() {
   paused_for=$(($(date +%s) - paused + 1))
   cat /tmp/saved
   [ "$status" = 0 ] || [ "$paused_for" -lt "$MAX_PAUSE" ] ||
-    fail "the changed files take more than $MAX_PAUSE seconds to save. Raise max_pause in backups"
+    fail "the changed files take more than $MAX_PAUSE seconds to save. $remedy"
   [ "$status" = 0 ] || exit "$status"
   [ -z "$written" ] || fail "$written was written during the pause"
+}
+
+# A snapshot leaves out other mounts and nested subvolumes, each of which is another device.
+is_one_subvolume() {
+  devices=$(find /volumes/* -type d -exec stat -c %d {} + 2>/dev/null | sort -u)
+  [ "$devices" = "$(stat -c %d /snapshot)" ]
+}
+
+# The node's agent pauses the containers as above, takes the snapshot, and lets them go on. Fails if it takes none.
+take_snapshot() {
+  paused='' answer=''
+  trap 'paused=$(date +%s)' USR1
+  trap 'answer=${answer:-taken}' USR2
+  trap 'answer=none' HUP
+  sync -f /volumes/* # or else that happens during the pause
+  echo snapshot
+  for _ in $(seq $(((MAX_PAUSE + 30) * 10))); do [ -n "$answer" ] || sleep 0.1; done
+  trap '' USR1 USR2
+  [ "$answer" != taken ] ||
+    trap 'kill "${saving:-}" 2>/dev/null || true; fail "the snapshot was deleted, because the disk is nearly full"' HUP
+  echo resume
+  paused_for=$(($(date +%s) - ${paused:-$(date +%s)} + 1))
+  [ "$answer" = taken ]
+}
+
+# The files keep their inodes and times in a snapshot, so restic reads only those that have changed since the last one.
+save_snapshot() {
+  mkdir -p /snapshot/disk/.terrace/volumes
+  cd /snapshot/disk/.terrace
+  for volume in /volumes/*; do mv "../${volume##*/}/_data" ".$volume"; done
+  first_save "$TAG" volumes # a relative path, so that it is /volumes in the repository
+}
+
+save_volumes() {
+  remedy='Replace the node with "terrace roll -all worker": a new one takes snapshots. Or raise max_pause in backups'
+  has_snapshots=0
+  if [ "$(stat -f -c %t /snapshot 2>/dev/null)" = 9123683e ]; then # btrfs
+    remedy="The disk is too full for a snapshot, or a volume has a subvolume. Or raise max_pause in backups"
+    has_snapshots=1
+  fi
+  if [ $has_snapshots = 1 ] && is_one_subvolume && take_snapshot; then
+    save_snapshot
+  else
+    trap '' HUP
+    cd /
+    draft
+    save_during_pause
+  fi
+  echo "disk snapshots=$has_snapshots"
+  result volumes
 }
 
 restore() {
@@ -130,6 +184,25 @@ distrust_files() {
   with_changed M touch -c
 }
 
+# on_root FOLDER ARGUMENT...: runs restic on a repository in the volume, which has nothing but the volume's root folder.
+# No other program here can copy the root's ACLs and extended attributes, and swap must work without the bucket.
+on_root() {
+  repository=$1/$stage/root
+  shift
+  env -u RESTIC_PASSWORD_FILE restic --repo "$repository" --insecure-no-password --no-cache --no-lock --quiet "$@"
+}
+
+# fetch NAME NAME_IN_SNAPSHOT
+fetch() {
+  into=/volumes/$1/$stage/new
+  restore "$SNAPSHOT:/volumes" --include "/$2" --target "$into"
+  [ -d "$into/$2" ] || fail "the snapshot $SNAPSHOT has no volume $2"
+  grep -Eq '"name": *"(system|trusted|user)[.]' /tmp/roots || return 0
+  [ "$1" = "$2" ] || mv "$into/$2" "$into/$1"
+  on_root "/volumes/$1" init
+  (cd "$into" && on_root "/volumes/$1" backup --exclude "$into/$1/*" "$1")
+}
+
 discard() {
   rm -rf /volumes/*/$stage /database/database.*
 }
@@ -147,6 +220,7 @@ swap() {
   fi
   if [ -d "$new" ]; then
     find "$new" -mindepth 1 -maxdepth 1 -exec sh -c 'mv "$@" "$0"' "$1" {} +
+    [ ! -d "$1/$stage/root" ] || on_root "$1" restore latest --exclude-xattr security.selinux --target /volumes
     rmdir "$new"
     sync -f "$1"
   fi
@@ -161,11 +235,7 @@ case $1 in
         fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
     done
     ;;
-  save)
-    draft
-    save_during_pause
-    result /volumes
-    ;;
+  save) save_volumes ;;
   save-dump)
     trap discard EXIT
     [ -s /database/database.dump ] || fail "the dump is gone"
@@ -189,15 +259,16 @@ case $1 in
     ;;
   fetch)
     discard
-    for pair in $SOURCES; do # NAME=NAME_IN_SNAPSHOT
-      into=/volumes/${pair%=*}/$stage/new
-      restore "$SNAPSHOT:/volumes" --include "/${pair#*=}" --target "$into"
-      [ -d "$into/${pair#*=}" ] || fail "the snapshot $SNAPSHOT has no volume ${pair#*=}"
-    done
+    restic cat tree --no-lock "$SNAPSHOT:/volumes" >/tmp/roots
+    for pair in $SOURCES; do fetch "${pair%=*}" "${pair#*=}"; done
     sync -f /volumes/*
     ;;
   fetch-dump)
     discard
+    if [ -n "${TRIAL_BYTES:-}" ] && [ "$TRIAL_BYTES" -gt $(($(stat -f -c '%a * %S' /database) / 2)) ]; then
+      echo "Fatal: the dump would take more than half of the room that the node's disk has left"
+      exit $not_tried
+    fi
     restore "$SNAPSHOT:/database" --target /database
     sync -f /database
     ;;
@@ -210,6 +281,7 @@ case $1 in
       grep -q "^$id" /tmp/snapshots || fail "the snapshot $id is missing"
     done
     restic check --no-lock --read-data-subset "$SUBSET"
+    for id in ${TRIED:-}; do restic dump --no-lock "$id" / >/dev/null; done
     ;;
   forget)
     set --
