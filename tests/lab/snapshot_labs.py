@@ -11,6 +11,8 @@ from polling import until
 WORKER = "worker-1"
 VOLUMES = "/var/lib/docker/volumes"
 SNAPSHOT = f"{VOLUMES}/terrace-dump-shop.snapshot/_data/disk"
+LARGE = f"{VOLUMES}/shop_sqlite/_data/large"
+RESERVE_MIB = 100 * 1024 // 20
 
 
 class Snapshots(lab.LabCase):
@@ -57,20 +59,28 @@ class Snapshots(lab.LabCase):
 
     def begin_slow_backup(self) -> None:
         """Stops restic while it reads the snapshot."""
-        self.one.sh(WORKER, f"head -c 300M /dev/urandom >{VOLUMES}/shop_sqlite/_data/large")
+        self.one.sh(WORKER, f"head -c 300M /dev/urandom >{LARGE}")
         self.terrace("apps", "backup", "-detach", "shop")
         self.one.sh(WORKER, f"until [ -e {SNAPSHOT} ] && pkill -STOP -x restic; do sleep 0.05; done")
         self.writers.until_written()
 
+    def leave_room(self, mib: int) -> None:
+        length = f"$(($(stat -f -c '%a * %S' /opt/data) - ({mib} << 20)))"
+        self.one.sh(WORKER, f"sync && fallocate --length={length} /opt/data/filler-{mib}")
+
     def a_disk_that_fills_loses_its_snapshot(self) -> None:
         self.begin_slow_backup()
-        filler = self.one.fill(WORKER, "/opt/data", leave_mib=1500)
+        self.leave_room(RESERVE_MIB + 150)
+        self.assertTrue(self.has_snapshot())
+        self.one.sh(WORKER, f"dd if=/dev/urandom of={LARGE} bs=1M count=300 conv=notrunc,fsync")
         until("the snapshot is deleted", lambda: not self.has_snapshot())
         until("the backup has ended", lambda: self.last_job()["state"] != "active")
         self.assertIn("nearly full", self.last_job()["error"])
+        self.leave_room(RESERVE_MIB // 2)
         self.terrace("apps", "backup", "shop")  # without a snapshot
+        self.assertIn("too little room", self.one.journal(WORKER, "--unit=terraced"))
         self.writers.until_written()
-        self.one.sh(WORKER, f"rm {filler} && sync")
+        self.one.sh(WORKER, "rm /opt/data/filler* && sync")
 
     def a_killed_backup_and_agent_leave_no_snapshot(self) -> None:
         self.begin_slow_backup()

@@ -174,8 +174,8 @@ class FromTheLastRelease(DatabaseCase):
 
     def backs_up_from_snapshot(self) -> bool:
         self.one.terrace("apps", "backup", "db")
-        (part,) = json.loads(self.one.terrace("apps", "backups", "-json", "db"))[-1]["parts"]
-        return part.get("disk_snapshots", False)
+        born, changed = self.in_volume("stat -c '%.3W %.3Y' ../../terrace-dump-db.snapshot/_data").split()
+        return float(changed) > float(born) + 0.1  # the snapshot has been in this folder
 
     def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
         self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)

@@ -179,6 +179,7 @@ class PermissionsTest(unittest.TestCase):
         sent.remove(("ecr", "DescribeRepositories"))  # the same
         sent -= {("rds", "ModifyDBInstance"), ("rds", "RestoreDBInstanceToPointInTime")}  # with the stack rds
         sent.remove(("s3", "GetBucketLocation"))  # only the deploy role gets that far
+        sent.remove(("sts", "GetCallerIdentity"))  # each policy has it
         sent.add(("ssm", "GetParameters"))  # apps deploy, through the agent's code
         sent.add(("s3", "GetObjectVersion"))  # IAM's name for GetObject with a version
         sent = {each for each in sent if each[0] != "dynamodb"}  # locks of states that others set up; a cluster has none there
