@@ -372,6 +372,8 @@ class Trials(DatabaseCase):
         self.assertIn("check constraint", self.check(expect=1)["error"])
         self.assertEqual(self.scratch_objects(), "")
         self.assertIn("backup_damaged", self.problems())
+        for command, code in ("backups", 0), ("restore", 1):  # nobody answers its question
+            self.assertIn("The last check has failed", self.terrace("apps", command, "shop", expect=code))
 
         self.sql("UPDATE limits SET n = 9")
         backup, _ = self.back_up()

@@ -192,16 +192,17 @@ class FromTheLastRelease(DatabaseCase):
         self.assertEqual((copy["state"], copy["services"], "backed_up" in copy), ("in-use", ["db"], True))
         self.assertIn("db_data", one.run("exec", one.old, "roll", "-dry-run", "-all", "worker"))
         (first,) = json.loads(one.terrace("apps", "backups", "-json", "db"))
+        self.assertIn("db_data", one.terrace("roll", "-dry-run", "worker"))
+        self.assertFalse(self.backs_up_from_snapshot())  # with the old agent
 
         self.assertEqual(one.answers()[1], [])
         one.reboot(max(one.nodes("worker")))
         until("the upgraded node runs its new agent", lambda: one.runs_new_agent(max(one.nodes("worker"))), 120)
         one.until_answers(1)
         self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\next2/ext3\n")
-        self.assertFalse(self.backs_up_from_snapshot())
 
         one.ask_any()
-        self.roll_workers()
+        self.roll_workers("-all")
         self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
         self.assertTrue(self.backs_up_from_snapshot())
         one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db", first["id"])

@@ -50,20 +50,21 @@ Result<std::vector<AppBackup>> list_backups(const Apps& apps, const std::string&
   return listing->by_app()[app];
 }
 
-std::optional<RestoreHistory> read_restores(const Apps& apps, const std::string& app) {
-  const std::optional<DataReport> data = apps.report().value_or(AppsReport()).data;
-  if (!data) return std::nullopt;
-  return data->restores.contains(app) ? data->restores.at(app) : RestoreHistory();
-}
-
-std::string restores_text(const Apps& apps, const std::string& app, const RestoreHistory& history) {
-  std::string text =
-      fmt::format("No restore is known to have worked. To try one, run \"terrace apps backup -check {}\".", app);
-  if (history.time != 0)
-    text = fmt::format("A restore last worked {} ago: {}of {}.",
-                       age_text(history.time, whole_seconds(apps.cluster.aws_time())),
-                       history.is_trial ? "a trial " : "that ", history.backup);
-  return history.untried.empty() ? text : text + "\nThe last check could not try one. " + history.untried;
+void report_restores(const Apps& apps, const DataReport& data, const std::string& app) {
+  const RestoreHistory history = data.restores.contains(app) ? data.restores.at(app) : RestoreHistory();
+  if (history.time == 0) {
+    apps.reporter.say(
+        fmt::format("No restore is known to have worked. \"terrace apps backup -check {}\" tries one.", app));
+  } else {
+    apps.reporter.say(fmt::format("A restore last worked {} ago: {} of {}.",
+                                  age_text(history.time, whole_seconds(apps.cluster.aws_time())),
+                                  history.is_trial ? "a trial" : "that", history.backup));
+  }
+  if (!history.untried.empty()) apps.reporter.caution("The last check could not try a restore. " + history.untried);
+  for (const DataProblem& each : data.problems) {
+    if (each.app == app && each.code == data_code::kDamaged)
+      apps.reporter.caution("The last check has failed. " + each.cause);
+  }
 }
 
 Result<AppsReport> data_report(const Apps& apps, bool needs_backups) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,10 +23,8 @@ std::string backup_bucket(const Apps& apps, const std::string& other = "");
 // Needs only that bucket. The oldest comes first. Warns of those that are damaged.
 Result<std::vector<AppBackup>> list_backups(const Apps& apps, const std::string& bucket, const std::string& app);
 
-// Returns nullopt if the swarm leader's report can't be read.
-std::optional<RestoreHistory> read_restores(const Apps& apps, const std::string& app);
-// Returns lines that say when a restore last worked.
-std::string restores_text(const Apps& apps, const std::string& app, const RestoreHistory& history);
+// Says when a restore last worked, and warns if the last check has failed or could not try one.
+void report_restores(const Apps& apps, const DataReport& data, const std::string& app);
 
 // Returns a recent report that has AppsReport::data. With `needs_backups`, fails unless the cluster takes them.
 Result<AppsReport> data_report(const Apps& apps, bool needs_backups);

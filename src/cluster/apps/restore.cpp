@@ -132,6 +132,12 @@ class Restore {
     if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
       apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
     for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
+    const DataReport& data = report_.data.value();
+    const auto is_failed_check = [&](const DataProblem& each) {
+      return each.app == options_.app && each.code == data_code::kDamaged;
+    };
+    if (options_.from.empty() && std::ranges::any_of(data.problems, is_failed_check))
+      report_restores(apps_, data, options_.app);
     return {};
   }
 

@@ -61,6 +61,11 @@ Status<> conclude_check(Apps& apps, const DataJobReport& job, const std::optiona
   } else if (!job.source.empty()) {
     apps.reporter.say(fmt::format("The trial restore of {} worked.", job.source));
   }
+  // A scratch database has none of the obstacles that they name.
+  const std::vector<AppBackup> backups = TRY(cluster::list_backups(apps, cluster::backup_bucket(apps), job.app));
+  if (const auto tried = std::ranges::find(backups, job.source, &AppBackup::id); tried != backups.end()) {
+    for (const std::string& warning : tried->warnings) apps.reporter.caution(warning);
+  }
   return {};
 }
 
@@ -273,20 +278,21 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
   const std::string& app = command.rest[0];
   return command.run(false, [&](Apps& apps) -> Status<> {
     const std::vector<AppBackup> backups = TRY(cluster::list_backups(apps, cluster::backup_bucket(apps, from), app));
-    const std::optional<RestoreHistory> restores = from.empty() ? cluster::read_restores(apps, app) : std::nullopt;
+    const std::optional<DataReport> data = from.empty() ? apps.report().value_or(AppsReport()).data : std::nullopt;
     nlohmann::json list = nlohmann::json::array();
     std::vector<std::vector<std::string>> rows = {{"BACKUP", "TAKEN", "KIND", "VERSION", "SIZE", "PAUSE", "DATA"}};
     for (const AppBackup& each : backups) {
       list.push_back(json_of(each));
-      if (restores && restores->backup == each.id) list.back()["restored"] = json_of(*restores);
+      if (data && data->restores.contains(app) && data->restores.at(app).backup == each.id)
+        list.back()["restored"] = json_of(data->restores.at(app));
       rows.push_back({each.id, ago(context, each.time), to_string(each.kind), each.version,
                       cluster::size_text(each.bytes()), fmt::format("{} s", each.pause()), cluster::contents_of(each)});
     }
     const std::string text = backups.empty() ? app + " has no backups.\n" : table_text(rows, context.terminal.color());
     context.print(command.json ? json_text(list, 2) + "\n" : text);
     if (backups.empty() || command.json) return {};
-    apps.reporter.say(restores ? cluster::restores_text(apps, app, *restores)
-                               : "Only the running cluster knows when a restore last worked.");
+    if (data) cluster::report_restores(apps, *data, app);
+    if (!data) apps.reporter.say("Only the running cluster knows when a restore last worked.");
     for (const std::string& warning : backups.back().warnings) apps.reporter.caution(warning);
     return {};
   });

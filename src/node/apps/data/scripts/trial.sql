@@ -43,7 +43,8 @@ SELECT :'verifier' <> '' AS creates,
   \connect :"app"
   SET search_path = pg_catalog;
   SELECT concat(string_agg(concat(
-      CASE WHEN nspname !~ '^pg_' THEN format('CREATE SCHEMA IF NOT EXISTS %I AUTHORIZATION %I;', nspname, :'scratch') END,
+      CASE WHEN nspname !~ '^pg_' THEN
+        format('CREATE SCHEMA IF NOT EXISTS %I AUTHORIZATION %I;', nspname, :'scratch') END,
       format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I CASCADE;', extname, nspname)), '' ORDER BY pg_extension.oid))
     AS extensions
     FROM pg_extension JOIN pg_namespace ON pg_namespace.oid = extnamespace
