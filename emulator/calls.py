@@ -41,7 +41,7 @@ class Call:
             return
         self.model = model.operation_model(self.operation)
         values = MultiDict([(name, value) for name, all in request.parameters.items() for value in all])
-        is_file = self.protocol == "rest-xml" and request.body[:1] != b"<"
+        is_file = self.model.has_streaming_input or (self.protocol == "rest-xml" and request.body[:1] != b"<")
         self.asked = PROTOCOL_PARSERS[self.protocol](self.model).parse(
             {
                 "method": request.method,

@@ -45,6 +45,8 @@ class Bucket(Case):
         self.terrace("up", "-auto-approve", "worker")
         s3 = self.client("s3")
         self.assertEqual(s3.get_bucket_location(Bucket=BUCKET)["LocationConstraint"], "us-east-2")
+        (rule,) = s3.get_bucket_lifecycle_configuration(Bucket=BUCKET)["Rules"]
+        self.assertEqual(rule["Expiration"], {"ExpiredObjectDeleteMarker": True})
         s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{SAMPLE['id']}.json", Body=json.dumps(SAMPLE))
         s3.put_object(Bucket=BUCKET, Key="backups/shop/damaged.json", Body="{")
         for edit in "null", "{}":
@@ -101,6 +103,22 @@ class Bucket(Case):
         self.assertEqual(request(), job["id"])
         job["state"] = "succeeded"
         self.assertNotIn(request(), ids)
+
+    def test_the_emulator_stores_an_encrypted_object_that_begins_like_xml(self) -> None:
+        self.begin()
+        s3 = self.client("s3")
+        s3.create_bucket(Bucket=BUCKET, CreateBucketConfiguration={"LocationConstraint": world.REGION})
+        s3.put_object(Bucket=BUCKET, Key="pack", Body=b"<\x96")
+        self.assertEqual(s3.get_object(Bucket=BUCKET, Key="pack")["Body"].read(), b"<\x96")
+
+    def test_a_region_that_restic_lacks_gets_no_bucket(self) -> None:
+        self.begin("backups", backups='{ region = "ap-east-2" }')
+        self.terrace("up", "-auto-approve", "backups", expect=1)
+        self.assertEqual(self.buckets(), [])
+        for region, level in ("ap-east-2", "error"), ("us-east-2", "ok"):
+            self.cluster.set("backups", f'{{ region = "{region}" }}')
+            findings = json.loads(self.terrace("doctor", "-json", "backups", expect=int(level == "error")))["findings"]
+            self.assertEqual([each["level"] for each in findings if each["name"] == "backups"], [level])
 
     def test_invalid_values(self) -> None:
         self.begin("backups")

@@ -73,7 +73,8 @@ class Volumes(cluster.AppliedCase):
         ]:
             self.assertIn(f"{self.worker} has shop_data", self.terrace(*line.split(), expect=code), line)
         self.assertEqual(self.workers(), [self.worker])
-        self.terrace("autorepair", "replace", "-auto-approve", "-allow-data-loss", self.worker)
+        said = self.terrace("autorepair", "replace", "-auto-approve", "-allow-data-loss", self.worker)
+        self.assertIn("No backup of shop_data", said)
         self.assertNotIn(self.worker, self.workers())
 
     def test_a_smaller_group_asks(self) -> None:
