@@ -254,17 +254,17 @@ class Faults(BootCase):
 
     def test_worker_leaves_a_foreign_volume_alone_and_recovers_without_a_reboot(self) -> None:
         self.one.sh(WORKER, "echo orders > /opt/data/db && systemctl stop terraced opt-data.mount")
-        self.one.sh(WORKER, "! systemctl is-active docker && e2label /dev/xvdc backup && udevadm settle")
+        self.one.sh(WORKER, "! systemctl is-active docker && btrfs filesystem label /dev/xvdc backup && udevadm settle")
         self.one.sh(WORKER, "systemctl start terraced")
         until("it says why", lambda: "without the label data" in self.problems(WORKER).get("disk_unusable", ""), 120)
-        self.one.sh(WORKER, "e2label /dev/xvdc data && udevadm settle")
+        self.one.sh(WORKER, "btrfs filesystem label /dev/xvdc data && udevadm settle")
         self.until_no_problem()
         self.assertEqual(self.one.sh(WORKER, "cat /opt/data/db"), "orders\n")
 
     def test_worker_with_a_blank_data_disk_formats_it(self) -> None:
         self.one.sh(WORKER, "touch /opt/data/old && sync")
         self.one.run("wipe", WORKER)
-        new = "docker-volumes\nlost+found\n"
+        new = "docker-volumes\n"
         until("the disk is new", lambda: self.one.sh(WORKER, "ls /opt/data", None) == new, 180)
         self.until_no_problem()
 
