@@ -137,6 +137,18 @@ class Following(Reports, cluster.AppliedCase):
         self.advice.run("backup_unsealed", "terrace certs create")
         self.assertIsNotNone(self.advice.problem("backup_unsealed", "terrace apps backup shop"))
 
+    def test_risks_of_backups(self) -> None:
+        bucket = f"{world.ACCOUNT}-harbor-backups"
+        self.s3.create_bucket(Bucket=bucket, CreateBucketConfiguration={"LocationConstraint": world.REGION})
+        samples = world.ROOT / "tests/fixtures/records"
+        backup = json.loads((samples / "etcd-apps-jobs-ID.json").read_text())["source"]
+        self.s3.put_object(Bucket=bucket, Key=f"backups/shop/{backup['id']}.json", Body=json.dumps(backup))
+        usage = {"nodes": [{"node": self.workers[0], "role": "worker", "up": True}]}
+        risks = [{"app": "shop", "code": code, "cause": "Why."} for code in ("backup_other_key", "backup_pause_long")]
+        self.edit("apps/status", lambda report: report.update(data={"volumes": [], "risks": risks}, usage=usage))
+        self.assertIn(backup["id"], self.advice.run("backup_other_key", "terrace apps backups shop"))
+        self.assertIn("DISK", self.advice.run("backup_pause_long", "terrace apps top"))
+
     def test_stacks(self) -> None:
         vpc = self.terrace("vpc-id").strip()
         self.client("ec2").create_tags(Resources=[vpc], Tags=[{"Key": "Name", "Value": "by hand"}])
