@@ -264,7 +264,7 @@ class Disturbed(AppsCase):
 
     def evidence(self):
         tasks = self.swarm.docker(self.swarm.leader(), "service", "ps", "--no-trunc", "web_web")
-        return self.swarm.logs() + tasks + self.terrace("apps", "status", "web", expect=None)
+        return self.terrace("apps", "status", "web", expect=None) + tasks + self.swarm.logs()
 
     def test_a_deploy_ends_on_one_version(self):
         self.begin("-size=3", "-workers=2")

@@ -351,6 +351,27 @@ TEST(AppsRollout, ASlotWithARunningAndAPendingTaskIsNudgedUnlessNewTasksStartFir
   }
 }
 
+// Docker 28 left this after its leader had lost power: two updaters, and one waits for the task that the other stopped.
+TEST(AppsRollout, AnUpdateThatWaitsForATaskThatDockerHasAbandonedGoesOn) {
+  for (const std::string order : {"stop-first", "start-first"}) {
+    for (const std::string update : {"updating", "completed"}) {
+      for (const int abandoned : {-5, 10}) {
+        SCOPED_TRACE(fmt::format("{}, {}, {}", order, update, abandoned));
+        Swarm swarm;
+        Json& service = swarm.add_service("web");
+        service["Spec"]["UpdateConfig"]["Order"] = order;
+        service["UpdateStatus"] = {{"State", update}, {"StartedAt", at(0)}};
+        swarm.add_task("web", "pending", abandoned, "host-mode port already in use on 1 node");
+        swarm.docker.tasks.back()["DesiredState"] = "shutdown";
+        swarm.add_task("web", "running", 11);
+        EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 35)));
+        EXPECT_EQ(nudged_service(swarm.docker.view(), seconds(kStart + 45)).has_value(),
+                  update == "updating" && abandoned > 0);
+      }
+    }
+  }
+}
+
 TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
   for (const std::string order : {"stop-first", "start-first"}) {
     for (const std::string ended : {"shutdown", "failed", "complete", "rejected"}) {

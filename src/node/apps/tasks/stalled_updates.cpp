@@ -14,13 +14,22 @@ using Json = nlohmann::json;
 
 constexpr Duration kStallTime = std::chrono::seconds(30);
 
+bool waits_for_abandoned_task(const Service& service, const TaskList& tasks, Duration now) {
+  const auto is_abandoned = [&](const SwarmTask* task) {
+    return task->state == TaskState::kPending && task->desired == TaskState::kShutdown &&
+           task->created >= service.update.started.value_or(service.updated) && now - task->created >= kStallTime;
+  };
+  return service.update.state == UpdateState::kUpdating && now - service.updated >= kStallTime &&
+         std::ranges::any_of(tasks, is_abandoned);
+}
+
 // With start-first, a pending task next to a running one is normal, and the nudge would stop the running one.
 bool needs_nudge(const Service& service, const TaskList& tasks, Duration now) {
   const bool stops_first = service.update.order == UpdateOrder::kStopFirst;
   const auto is_calm = [](const Slot& slot) {
     return std::ranges::none_of(slot.newer, [](const SwarmTask* task) { return task->should_run(); });
   };
-  if (is_interrupted(service, tasks))
+  if (is_interrupted(service, tasks) || waits_for_abandoned_task(service, tasks, now))
     return stops_first || std::ranges::all_of(slots_of(tasks, service.is_global()), is_calm);
 
   TaskList live = tasks;  // the tasks of jobs have another desired state
