@@ -15,6 +15,7 @@ namespace {
 
 constexpr const char* kSnapshotFolder = "disk";  // of scripts/restic.sh
 constexpr uint64_t kSnapshotReserveBytes = uint64_t{2} << 30U;
+constexpr int kAnswerAttempts = 5;
 
 // A snapshot has the data of all applications. The names of a confined application's volumes have an underscore.
 bool is_snapshot_volume(const std::string& name) {
@@ -78,7 +79,12 @@ Task<void> DiskSnapshots::create(std::string container, std::string folder) {
   warnings_.check("taking a snapshot for a backup", taken);
   answered_.insert(container);
   const std::string answer = taken.ok() ? "USR2" : "HUP";
-  const Status<> sent = co_await signal(container, answer);
+  // The writers stay paused until the backup has its answer. A second snapshot could replace one that it already reads.
+  Status<> sent = co_await signal(container, answer);
+  for (int attempt = 1; attempt < kAnswerAttempts && !sent.ok(); ++attempt) {
+    co_await loop_.sleep(std::chrono::seconds(1));
+    sent = co_await signal(container, answer);
+  }
   warnings_.check("telling a backup of its snapshot", sent);
   busy_.erase(folder);
 }
