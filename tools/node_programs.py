@@ -14,6 +14,7 @@ import referee
 
 FOLDER = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "terrace", "programs")
 BIN = FOLDER / "bin"
+DOCKER_SETTINGS = FOLDER / "docker"
 SUITE = "forky"  # Debian's next release. It moves, so the lab prints the versions.
 # These run with Debian 12's libraries, runc and iptables.
 DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "dockerd")
@@ -60,6 +61,12 @@ def use_own_libraries(root: pathlib.Path, program: pathlib.Path) -> str:
     return error_of("patchelf", "--set-interpreter", loader, "--force-rpath", "--set-rpath", loader.parent, program)
 
 
+def unpack(root: pathlib.Path, *packages: str) -> str:
+    shutil.rmtree(root, ignore_errors=True)
+    architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    return error_of(pathlib.Path(__file__).with_name("debian-root"), "-suite", SUITE, architecture, root, *packages)
+
+
 def install_docker() -> str:
     """Installs Docker and HAProxy. Returns the reason for a failure, or an empty string."""
     with locked():
@@ -67,10 +74,7 @@ def install_docker() -> str:
             return ""
         root = FOLDER / SUITE
         print(f"Unpacking Docker and HAProxy of Debian {SUITE} into {root}", flush=True)
-        shutil.rmtree(root, ignore_errors=True)
-        architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-        unpack = pathlib.Path(__file__).with_name("debian-root")
-        if error := error_of(unpack, "-suite", SUITE, architecture, root, "docker.io", "docker-cli", "haproxy"):
+        if error := unpack(root, "docker.io", "docker-cli", "haproxy"):
             return error
         haproxy, docker = find(root, "haproxy"), [find(root, name) for name in DOCKER]
         errors = [use_own_libraries(root, haproxy), error_of(haproxy, "-v")]
@@ -78,6 +82,22 @@ def install_docker() -> str:
         if any(errors):
             return next(filter(None, errors))
         link(haproxy, *docker)
+        return ""
+
+
+def install_buildx() -> str:
+    """Docker finds it with DOCKER_CONFIG set to DOCKER_SETTINGS. Returns the reason for a failure, or an empty string."""
+    plugin = DOCKER_SETTINGS / "cli-plugins/docker-buildx"
+    with locked():
+        if plugin.exists():
+            return ""
+        root = FOLDER / f"{SUITE}-buildx"
+        print(f"Unpacking buildx of Debian {SUITE} into {root}", flush=True)
+        if error := unpack(root, "docker-buildx") or error_of(find(root, plugin.name), "version"):
+            return error
+        plugin.parent.mkdir(parents=True, exist_ok=True)
+        plugin.unlink(missing_ok=True)
+        plugin.symlink_to(find(root, plugin.name))
         return ""
 
 

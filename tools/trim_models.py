@@ -37,7 +37,8 @@ OPERATIONS = {
         GetIpamPoolAllocations ModifyAddressAttribute RebootInstances ResetAddressAttribute
     """,
     "ecr": """
-        CompleteLayerUpload GetAuthorizationToken InitiateLayerUpload PutImage UploadLayerPart
+        BatchDeleteImage CompleteLayerUpload DescribeImages GetAuthorizationToken InitiateLayerUpload PutImage
+        UploadLayerPart
     """,
     "efs": """
         DescribeTags

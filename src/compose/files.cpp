@@ -1,5 +1,6 @@
 #include "compose/files.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -14,6 +15,22 @@ constexpr size_t kMaxFolderBytes = 4U << 20U;  // of all files together
 
 }  // namespace
 
+FolderReader::FolderReader(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {
+  add_to_project(".");
+}
+
+void FolderReader::add_to_project(const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path found = std::filesystem::canonical(join_path(folder_, path), error);
+  if (!error) project_.push_back(found.string());
+}
+
+bool FolderReader::is_in_project(const std::string& path) const {
+  return std::ranges::any_of(project_, [&](const std::string& each) {
+    return path == each || path.starts_with(each.ends_with('/') ? each : each + "/");
+  });
+}
+
 std::optional<std::string> FolderReader::read(const std::string& path) {
   namespace fs = std::filesystem;
   const std::string name = clean_path(path);
@@ -23,8 +40,7 @@ std::optional<std::string> FolderReader::read(const std::string& path) {
   if (error || fs::path(path).is_absolute()) return std::nullopt;
   const fs::path file = fs::canonical(folder / name, error);
   if (error) return std::nullopt;
-  const fs::path relative = file.lexically_relative(folder);
-  if (relative.empty() || *relative.begin() == "..") {
+  if (!is_in_project(file.string())) {
     if (*fs::path(name).begin() == "..") return std::nullopt;
     throw AppProblem{fmt::format("{} is a link to a file that is not in its folder", name),
                      "All files of an application must be in its folder. Copy the file there."};

@@ -14,17 +14,22 @@ namespace terrace {
 // File contents by path, relative to the application's folder.
 using AppFiles = std::map<std::string, std::string>;
 
-// Reads files from disk and records them. A path outside the folder counts as missing, and a symbolic link that leads
-// there is an error.
+// Reads files from disk and records them. A path outside the project counts as missing, and a symbolic link that leads
+// there is an error. The project is the folder, and what has been added to it.
 class FolderReader {
  public:
-  FolderReader(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {}
+  FolderReader(FileSystem& files, std::string folder);
+  // Adds a file or a folder to the project. The path is absolute, or starts at the folder.
+  void add_to_project(const std::string& path);
+  // `path` is absolute, and has no links.
+  bool is_in_project(const std::string& path) const;
   std::optional<std::string> read(const std::string& path);
   const AppFiles& taken() const { return taken_; }
 
  private:
   FileSystem& files_;
   std::string folder_;
+  std::vector<std::string> project_;  // absolute paths without links
   AppFiles taken_;
   size_t size_ = 0;
 };

@@ -114,6 +114,16 @@ Result<std::string, std::string> interpolate(std::string_view text, const Lookup
   return std::move(interpolation.result);
 }
 
+void escape_dollars(nlohmann::json& value) {
+  if (value.is_string()) {
+    std::string text;
+    for (const char c : value.get_ref<const std::string&>()) text.append(c == '$' ? 2 : 1, c);
+    value = std::move(text);
+  } else if (value.is_structured()) {
+    for (nlohmann::json& each : value) escape_dollars(each);
+  }
+}
+
 std::string gap_for(std::string_view need) {
   return kGapMark + std::string(need) + kGapMark;
 }

@@ -21,6 +21,9 @@ using Lookup = std::function<const std::string*(const std::string& name)>;
 // The error completes "The application needs": "${TAG}: set it in .env".
 Result<std::string, std::string> interpolate(std::string_view text, const Lookup& lookup, Budget& budget);
 
+// Doubles each $ in the strings of a value, for a reader that substitutes variables.
+void escape_dollars(nlohmann::json& value);
+
 // Returns a gap that stands for `need`, such as "${TAG}".
 std::string gap_for(std::string_view need);
 // Returns what the first gap of `text` stands for.

@@ -9,7 +9,8 @@ namespace terrace::compose {
 
 namespace {
 
-// A line is: KEY[,KEY...] FORM [one_of=A|B] [short=CHILD] [ignored | refused: REASON]. Children are indented.
+// A line is: KEY[,KEY...] FORM [one_of=A|B] [short=CHILD] [ignored | harmless | refused: REASON]. Children are
+// indented.
 // An ignored flag causes no warning if it is false. acceptance/compose holds this table against Compose's schema.
 constexpr std::string_view kKeyTable = R"(
 name text
@@ -19,17 +20,29 @@ include list short=path
   project_directory path
 models any refused: Nodes have no Docker Model Runner. Run the model as a service.
 services named
-  annotations,attach,blkio_config,cgroup,cgroup_parent,cgroupns_mode,credential_spec any ignored
+  annotations,attach,develop,platform,pull_policy,pull_refresh_after any harmless
+  blkio_config,cgroup,cgroup_parent,cgroupns_mode,credential_spec any ignored
   cpu_count,cpu_percent,cpu_period,cpu_quota,cpu_rt_period,cpu_rt_runtime,cpu_shares,cpuset any ignored
-  develop,device_cgroup_rules,devices,domainname,external_links,gpus,ipc,mac_address any ignored
-  mem_swappiness,memswap_limit,pid,platform,post_start,pre_start,pre_stop,pull_policy,pull_refresh_after any ignored
+  device_cgroup_rules,devices,domainname,external_links,gpus,ipc,mac_address any ignored
+  mem_swappiness,memswap_limit,pid,post_start,pre_start,pre_stop any ignored
   runtime,storage_opt,userns_mode,uts,volume_driver any ignored
   oom_kill_disable,privileged flag ignored
   models any refused: Nodes have no Docker Model Runner. Run the model as a service.
   provider any refused: Providers are plugins of docker compose, which nodes don't run. Name an image.
   use_api_socket flag refused: Tasks don't get your Docker credentials. Mount /var/run/docker.sock, and use a secret.
   volumes_from any refused: Swarm mode can't take another service's volumes. Name the volume in both services.
-  build any
+  build mapping short=context
+    context path
+    dockerfile,dockerfile_inline,isolation,network,provenance,sbom,shm_size,target text
+    additional_contexts,args,labels,ssh pairs
+    cache_from,cache_to,entitlements,no_cache_filter,platforms,tags texts
+    no_cache,privileged,pull flag
+    extra_hosts hosts
+    secrets list short=source
+      source,target,uid,gid text
+      mode mode
+    ulimits named
+      hard,soft integer
   container_name,hostname,image,network_mode,restart,stop_signal,user,working_dir text
   isolation text one_of=default|process|hyperv
   init,read_only,stdin_open,tty flag
@@ -49,7 +62,7 @@ services named
   depends_on named
     condition text one_of=service_started|service_healthy|service_completed_successfully
     required flag
-    restart flag ignored
+    restart flag harmless
   deploy mapping
     endpoint_mode text one_of=vip|dnsrr
     labels pairs
@@ -107,7 +120,7 @@ services named
     target count
     mode text one_of=ingress|host
     protocol text
-    app_protocol,name any ignored
+    app_protocol,name any harmless
   ulimits named
     hard,soft integer
   volumes list
@@ -176,6 +189,7 @@ void add_keys(Key& parent, const std::vector<std::string>& lines, size_t& at, si
       if (word.starts_with("one_of=")) key.choices = split(value, '|');
       if (word.starts_with("short=")) key.short_for = value;
       if (word == "ignored") key.support = Support::kIgnored;
+      if (word == "harmless") key.support = Support::kHarmless;
     }
     if (refused != std::string::npos) {
       key.support = Support::kRefused;

@@ -32,8 +32,9 @@ enum class Form : uint8_t {
 };
 
 enum class Support : uint8_t {
-  kUsed,     // passed to Docker, or translated for it
-  kIgnored,  // dropped with a warning
+  kUsed,      // passed to Docker, or translated for it
+  kIgnored,   // dropped with a warning
+  kHarmless,  // the same, but the tasks run as they would with it
   kRefused,
 };
 

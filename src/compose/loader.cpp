@@ -41,7 +41,7 @@ std::string Folder::read(const std::string& path, const std::string& user) {
   std::optional<std::string> text = read_(path);
   if (!text)
     throw AppProblem{fmt::format("{} names {}, which is not in its folder", user, path),
-                     "All files of an application must be in its folder."};
+                     "Check the path. All files of an application must be in its folder, or in its git repository."};
   if (seen_.insert(path).second) used_.push_back(path);
   return std::move(*text);
 }
@@ -70,7 +70,8 @@ std::vector<YamlDocument> Loader::parse(const std::string& file, const std::stri
   Result<std::vector<YamlDocument>, std::string> documents = read_yaml_documents(folder_.read(file, user), budget_);
   if (!documents.ok()) throw AppProblem{fmt::format("{} can't be read", file), documents.error() + "."};
   const Lookup lookup = lookup_in(scope);
-  for (YamlDocument& each : *documents) each.value = normalize(each.value, {app_, file, directory, lookup, budget_});
+  for (YamlDocument& each : *documents)
+    each.value = normalize(each.value, {app_, file, directory, lookup, budget_, problems_});
   return std::move(*documents);
 }
 
@@ -154,9 +155,15 @@ void Loader::fill_from_variables(Json& document, const Scope& scope) {
     target = *value;
   };
   const Lookup lookup = lookup_in(scope);
+  const auto fill_unset = [&](Json& pairs) {
+    for (auto& [name, own] : pairs.items()) {
+      if (const std::string* value = own.is_null() ? lookup(name) : nullptr) fill(own, value);
+    }
+  };
   for (auto& [part, entries] : document.items()) {
     if (part != "services" && part != "configs" && part != "secrets") continue;
     for (Json& entry : entries) {
+      if (object_at(entry, "build").contains("args")) fill_unset(entry["build"]["args"]);
       if (!entry.contains("environment")) continue;
       if (part != "services") {
         const std::string name = text_at(entry, "environment");
@@ -164,9 +171,7 @@ void Loader::fill_from_variables(Json& document, const Scope& scope) {
           fill(entry[part == "secrets" ? "value" : "text"], value);
         continue;
       }
-      for (auto& [name, own] : entry["environment"].items()) {
-        if (const std::string* value = own.is_null() ? lookup(name) : nullptr) fill(own, value);
-      }
+      fill_unset(entry["environment"]);
     }
   }
 }
@@ -188,6 +193,10 @@ Json Loader::load(const std::vector<std::string>& files, const std::string& user
   }
   remove_overridden(compose_keys(), merged);
   fill_from_variables(merged, scope);
+  if (!merged.contains("services")) return merged;
+  for (Json& service : merged["services"]) {
+    if (service.contains("build")) service["build"].emplace("context", directory);
+  }
   return merged;
 }
 

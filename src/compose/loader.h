@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "compose/env_file.h"
+#include "compose/problems.h"
 #include "compose/source.h"
 #include "compose/yaml.h"
 
@@ -46,7 +47,8 @@ struct Scope {
 
 class Loader {
  public:
-  Loader(std::string app, Folder& folder, Budget& budget) : app_(std::move(app)), folder_(folder), budget_(budget) {}
+  Loader(std::string app, Folder& folder, Budget& budget, Problems& problems)
+      : app_(std::move(app)), folder_(folder), budget_(budget), problems_(problems) {}
 
   // Merges `files`, whose relative paths start at `directory`. `user` names them. A secret that comes from a variable
   // gets the member "value", and such a config "text". Throws AppProblem.
@@ -72,6 +74,7 @@ class Loader {
   std::string app_;
   Folder& folder_;
   Budget& budget_;
+  Problems& problems_;
   std::set<std::string> used_variables_;
   std::vector<std::string> including_;  // the chain of files that is being loaded
   std::vector<std::string> extending_;  // the chain of services that is being extended

@@ -1,6 +1,7 @@
 #include "compose/normalize.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -39,23 +40,47 @@ class Normalizer {
     if (!value.is_structured() && !key.short_for.empty()) return mapping(key, Json{{key.short_for, value}}, place);
     if (!value.is_object()) invalid(place, "a mapping", value);
     Json result = Json::object();
-    for (const auto& [name, each] : value.items()) {
-      const Key* child = key.child(name);
-      if (child == nullptr && name.starts_with("x-")) continue;
-      if (child == nullptr) unknown_key(key, name, place);
-      if (each.is_null()) {
-        if (child->form == Form::kCommand) result[name] = nullptr;  // overrides an earlier one
-      } else if (name == "external" && each.is_object()) {
-        result[name] = true;
-        if (each.contains("name")) result["name"] = text(each["name"], below(place, name));
-      } else {
-        result[name] = value_of(*child, each, below(place, name));
-      }
+    const bool may_be_skipped = may_be_skipped_;
+    for (const auto& each : value.items()) {
+      const auto add = [&] { add_member(key, each.key(), each.value(), place, result); };
+      may_be_skipped_ = may_be_skipped || each.key() == "build";
+      place.empty() ? add() : static_cast<void>(context_.problems.attempt(add));
     }
+    may_be_skipped_ = may_be_skipped;
     return result;
   }
 
  private:
+  void add_member(const Key& key, const std::string& name, const Json& value, const std::string& place, Json& result) {
+    const Key* child = key.child(name);
+    if (child == nullptr && name.starts_with("x-")) return;
+    if (child == nullptr) unknown_key(key, name, place);
+    if (value.is_null()) {
+      if (child->form == Form::kCommand) result[name] = nullptr;  // overrides an earlier one
+    } else if (name == "external" && value.is_object()) {
+      result[name] = true;
+      if (value.contains("name")) result["name"] = text(value["name"], below(place, name));
+    } else {
+      result[name] = value_of(*child, child->form == Form::kPath ? without_pwd(value) : value, below(place, name));
+    }
+    if (name != "additional_contexts" || value.is_null()) return;
+    for (Json& context : result[name]) {
+      if (context.is_string() && context.get<std::string>().find(':') == std::string::npos)
+        context = path(context.get<std::string>());
+    }
+  }
+
+  // Compose takes PWD from the shell. At the start of a path, it stands for the application's folder.
+  Json without_pwd(const Json& value) const {
+    static const RE2 kFromPwd(R"((?s)\$(?:PWD|\{PWD\})([/:].*)?)");
+    std::string rest;
+    if (!value.is_string() || !RE2::FullMatch(value.get_ref<const std::string&>(), kFromPwd, &rest) ||
+        context_.lookup("PWD") != nullptr)
+      return value;
+    const std::string back = std::filesystem::path(".").lexically_relative(context_.directory).string();
+    return back.empty() ? value : Json(back + rest);
+  }
+
   [[noreturn]] void invalid(const std::string& place, const std::string& expected, const Json& value) const {
     const std::string found = value.is_object()  ? "a mapping"
                               : value.is_array() ? "a list"
@@ -88,8 +113,10 @@ class Normalizer {
     Result<std::string, std::string> result =
         interpolate(value.get_ref<const std::string&>(), context_.lookup, context_.budget);
     if (result.ok()) return std::move(*result);
-    if (may_be_skipped_) return gap_for(result.error());
-    throw missing_variable(context_.app, fmt::format("{} in {}", place, context_.file), result.error());
+    if (!may_be_skipped_)
+      context_.problems.add(
+          missing_variable(context_.app, fmt::format("{} in {}", place, context_.file), result.error()));
+    return gap_for(result.error());
   }
 
   Json value_of(const Key& key, const Json& value, const std::string& place) {
@@ -171,7 +198,7 @@ class Normalizer {
   std::string path(const std::string& written) const {
     if (first_gap(written) || written.starts_with('~')) return written;
     context_.budget.spend(context_.directory.size());
-    return written.find("://") != std::string::npos ? written : clean_path(join_path(context_.directory, written));
+    return is_remote(written) ? written : clean_path(join_path(context_.directory, written));
   }
 
   Json texts(const Json& value, const std::string& place) const {
@@ -259,31 +286,41 @@ class Normalizer {
     if (key.name == "env_file" && !value.is_structured()) return Json::array({mapping(key, value, place)});
     if (!value.is_array()) invalid(place, "a list", value);
     Json result = Json::array();
-    for (const Json& each : value) {
-      if (each.is_structured() || (key.name != "ports" && key.name != "volumes")) {
-        if (each.is_null()) invalid(place, "a list without empty entries", each);
-        result.push_back(mapping(key, each, place));
-        continue;
-      }
-      const std::string entry = text(each, place);
-      if (first_gap(entry)) {
-        result.push_back(entry);
-      } else if (key.name == "ports") {
-        std::optional<Json> ports = parse_ports(entry, context_.budget);
-        if (!ports) invalid(place, "a list of ports such as 8080:80 or 5000-5009:5000-5009/udp", entry);
-        for (Json& port : *ports) result.push_back(std::move(port));
-      } else {
-        context_.budget.spend(Budget::kValueBytes * static_cast<size_t>(std::count(entry.begin(), entry.end(), ',')));
-        std::optional<Json> mount = parse_mount(entry);
-        if (!mount) invalid(place, "a list of mounts such as data:/var/lib/data:ro", entry);
-        result.push_back(std::move(*mount));
-      }
-    }
+    for (const Json& each : value) context_.problems.attempt([&] { add_entry(key, each, place, result); });
     return result;
   }
 
+  void add_entry(const Key& key, const Json& value, const std::string& place, Json& result) {
+    if (key.name == "volumes") return result.push_back(mount(key, value, place));
+    if (value.is_structured() || key.name != "ports") {
+      if (value.is_null()) invalid(place, "a list without empty entries", value);
+      return result.push_back(mapping(key, value, place));
+    }
+    const std::string entry = text(value, place);
+    if (first_gap(entry)) return result.push_back(entry);
+    std::optional<Json> ports = parse_ports(entry, context_.budget);
+    if (!ports) invalid(place, "a list of ports such as 8080:80 or 5000-5009:5000-5009/udp", entry);
+    for (Json& port : *ports) result.push_back(std::move(port));
+  }
+
+  Json mount(const Key& key, Json value, const std::string& place) {
+    if (value.is_structured()) {
+      if (value.contains("source")) value["source"] = without_pwd(value["source"]);
+      value = mapping(key, value, place);
+    } else {
+      std::string entry = text(without_pwd(value), place);
+      if (first_gap(entry)) return entry;
+      context_.budget.spend(Budget::kValueBytes * static_cast<size_t>(std::count(entry.begin(), entry.end(), ',')));
+      std::optional<Json> parsed = parse_mount(entry);
+      if (!parsed) invalid(place, "a list of mounts such as data:/var/lib/data:ro", entry);
+      value = std::move(*parsed);
+    }
+    if (mounts_project_path(value)) value["source"] = path(text_at(value, "source"));
+    return value;
+  }
+
   const FileContext& context_;
-  bool may_be_skipped_ = false;  // the current service has profiles, so its errors of variables become gaps, too
+  bool may_be_skipped_ = false;  // a build, or a service with profiles: an error of a variable may not matter
 };
 
 }  // namespace
@@ -303,6 +340,19 @@ void require_variables(const std::string& app, const std::string& place, const J
       if (const std::optional<std::string> need = first_gap(name)) throw missing_variable(app, place, *need);
       require_variables(app, below(place, name), each);
     }
+  }
+}
+
+void drop_gaps(const std::string& app, const std::string& place, Json& mapping, Problems& problems) {
+  const auto has_gap = [&](const std::string& at, const Json& value) {
+    return !problems.attempt([&] { require_variables(app, at, value); });
+  };
+  for (auto each = mapping.begin(); each != mapping.end();) {
+    const std::string at = below(place, each.key());
+    if (each->is_object()) drop_gaps(app, at, *each, problems);
+    if (each->is_array()) std::erase_if(each->get_ref<Json::array_t&>(), std::bind_front(has_gap, at));
+    const bool is_dropped = has_gap(place, each.key()) || (each->is_string() && has_gap(at, *each));
+    each = is_dropped ? mapping.erase(each) : std::next(each);
   }
 }
 

@@ -4,11 +4,14 @@
 #include <array>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/builds.h"
 #include "compose/loader.h"
+#include "compose/merge.h"
 #include "compose/normalize.h"
 #include "compose/stack.h"
 
@@ -24,46 +27,91 @@ constexpr FileNames kMainFiles = {"compose.yaml", "compose.yml", "docker-compose
 constexpr FileNames kOverrideFiles = {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
                                       "docker-compose.override.yaml"};
 constexpr std::array kResourceParts = {"networks", "volumes", "configs", "secrets"};
-constexpr size_t kMaxConfigBytes = 1000 * 1024;  // Docker's limit
+constexpr const char* kNameVariable = "COMPOSE_PROJECT_NAME";
 
 // Adds the names of the top-level entries in `part` that a service refers to.
 void add_references(const Json& service, const std::string& part, std::set<std::string>& names) {
   for (const auto& [name, attachment] : object_at(service, part.c_str()).items()) names.insert(name);
-  for (const Json& each : list_at(service, part.c_str())) names.insert(text_at(each, "source"));
+  for (const Json* user : {&service, &object_at(service, "build")}) {
+    for (const Json& each : list_at(*user, part.c_str())) names.insert(text_at(each, "source"));
+  }
 }
 
 class ProjectReader {
  public:
-  ProjectReader(const std::string& name, const FileReader& read, const Variables& variables, Budget& budget)
-      : budget_(budget), folder_(read, budget), loader_(name, folder_, budget), platform_{nullptr, variables} {
+  ProjectReader(const std::string& name, const FileReader& read, const Variables& variables,
+                const ProjectOptions& options, Budget& budget)
+      : options_(options),
+        budget_(budget),
+        folder_(read, budget),
+        loader_(name, folder_, budget, project_.problems),
+        platform_{nullptr, variables} {
     project_.name = name;
-    platform_.own["COMPOSE_PROJECT_NAME"] = name;
   }
 
-  Project read(const std::string& file) {
-    read_dot_env(".env", platform_, dot_env_);
-    const std::vector<std::string> files = compose_files(file);
-    const std::string directory = directory_of(files[0]);
-    if (directory != ".") read_dot_env(join_path(directory, ".env"), dot_env_, scope_);
-    Json& document = project_.document = loader_.load(files, "COMPOSE_FILE", directory, scope_);
+  Project read() {
+    if (!project_.problems.attempt([this] { read_all(); })) project_.problems.throw_if_any();
+    return std::move(project_);
+  }
+
+  std::string read_name() {
+    const std::vector<std::string> files = read_settings();
+    std::string name = setting(kNameVariable);
+    if (!name.empty()) return name;
+    for (const std::string& file : files) {
+      const auto documents = read_yaml_documents(folder_.read(file, ""), budget_);
+      if (!documents.ok()) return {};
+      for (const YamlDocument& each : *documents) {
+        if (each.value.contains("name"))
+          name = each.value["name"].is_string() ? text_at(each.value, "name") : json_text(each.value["name"]);
+      }
+    }
+    const Result<std::string, std::string> text = interpolate(name, loader_.lookup_in(scope_), budget_);
+    return text.ok() && !first_gap(*text) ? *text : "";
+  }
+
+ private:
+  // Reads the variables, and returns the Compose files.
+  std::vector<std::string> read_settings() {
+    const std::vector<std::string>& named = options_.files;
+    const bool has_dot_env = options_.env_files.empty();
+    for (const std::string& path : options_.env_files)
+      folder_.read_variables(path, "-env-file", loader_.lookup_in(platform_), dot_env_.own);
+    if (has_dot_env)
+      read_dot_env(clean_path(join_path(named.empty() ? "." : directory_of(named[0]), ".env")), platform_, dot_env_);
+    std::vector<std::string> files = compose_files();
+    project_.directory = directory_of(files[0]);
+    if (has_dot_env && named.empty() && project_.directory != ".")
+      read_dot_env(join_path(project_.directory, ".env"), dot_env_, scope_);
+    return files;
+  }
+
+  void read_all() {
+    platform_.own[kNameVariable] = project_.name;
+    const std::vector<std::string> files = read_settings();
+    Json& document = project_.document =
+        loader_.load(files, options_.files.empty() ? "COMPOSE_FILE" : "The command", project_.directory, scope_);
     if (object_at(document, "services").empty())
       throw AppProblem{fmt::format("{} has no services", files[0]),
                        "Add each container under \"services\", with its image."};
     for (const char* part : kResourceParts) document.emplace(part, Json::object());
     warn_of_settings();
     select_profiles();
-    for (auto& [name, service] : document["services"].items()) {
-      read_environment(name, service);
-      read_labels(name, service);
+    Problems& problems = project_.problems;
+    for (const auto& service : document["services"].items()) {
+      problems.attempt([&] { read_environment(service.key(), service.value()); });
+      problems.attempt([&] { read_labels(service.key(), service.value()); });
     }
-    require_variables(project_.name, "", document);
-    for (auto& [key, config] : document["configs"].items()) take_config(key, config);
-    for (auto& [key, secret] : document["secrets"].items()) take_secret(key, secret);
+    take_builds(project_, options_.local);
+    drop_gaps(project_.name, "", document, problems);
+    project_.is_incomplete = !problems.empty();
+    for (const auto& config : document["configs"].items())
+      problems.attempt([&] { take_config(config.key(), config.value()); });
+    for (const auto& secret : document["secrets"].items())
+      problems.attempt([&] { take_secret(secret.key(), secret.value()); });
     project_.sources = folder_.used();
-    return std::move(project_);
   }
 
- private:
   void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
 
   void read_dot_env(const std::string& path, const Scope& outer, Scope& scope) {
@@ -87,19 +135,21 @@ class ProjectReader {
     return files;
   }
 
-  std::vector<std::string> compose_files(const std::string& named) {
-    std::vector<std::string> files = named.empty() ? listed_files() : std::vector{named};
+  std::vector<std::string> compose_files() {
+    const std::string named = joined(options_.files);
+    std::vector<std::string> files = named.empty() ? listed_files() : options_.files;
     const bool is_chosen = !files.empty();
     if (!named.empty() && !setting("COMPOSE_FILE").empty())
-      warn(fmt::format("COMPOSE_FILE is not used, because the command names {}.", named));
+      project_.remark(fmt::format("COMPOSE_FILE is not used, because the command names {}.", named));
     for (const FileNames* names : {&kMainFiles, &kOverrideFiles}) {
       std::string first;
       for (const std::string name : *names) {
         if (!folder_.has(name)) continue;
         if (is_chosen) {
           if (names == &kOverrideFiles && std::find(files.begin(), files.end(), name) == files.end())
-            warn(fmt::format("{} is not used, because {}.", name,
-                             named.empty() ? "COMPOSE_FILE does not name it" : "the command names " + named));
+            project_.remark(
+                fmt::format("{} is not used, because {}.", name,
+                            named.empty() ? "COMPOSE_FILE does not name it" : "the command names " + named));
         } else if (first.empty()) {
           files.push_back(first = name);
         } else {
@@ -117,15 +167,15 @@ class ProjectReader {
 
   void warn_of_settings() {
     const auto warn_of_name = [&](const std::string& title, const std::string& where) {
-      if (!title.empty() && title != project_.name && !first_gap(title))
-        warn(fmt::format("The application is called {}: {} is not used.", project_.name, where));
+      if (!title.empty() && app_name_of(title) != project_.name && !first_gap(title))
+        project_.remark(fmt::format("The application is called {}: {} is not used.", project_.name, where));
     };
     const std::string title = text_at(project_.document, "name");
-    warn_of_name(title, fmt::format("name: {} in the file", title));
+    if (!dot_env_.own.contains(kNameVariable)) warn_of_name(title, fmt::format("name: {} in the file", title));
     project_.document.erase("name");
     project_.document.erase("version");
     for (const auto& [name, value] : dot_env_.own) {
-      if (name == "COMPOSE_PROJECT_NAME") {
+      if (name == kNameVariable) {
         warn_of_name(value, "COMPOSE_PROJECT_NAME in .env");
       } else if (name == "COMPOSE_ENV_FILES" || name == "COMPOSE_DISABLE_ENV_FILE" || platform_.own.contains(name)) {
         warn(fmt::format("{} in .env is not used.", name));
@@ -145,7 +195,8 @@ class ProjectReader {
                                std::any_of(profiles.begin(), profiles.end(), [&](const Json& profile) {
                                  return selected.contains(profile.get<std::string>());
                                });
-      if (!is_selected) warn(name + " is skipped, because COMPOSE_PROFILES in .env selects none of its profiles.");
+      if (!is_selected)
+        project_.remark(name + " is skipped, because COMPOSE_PROFILES in .env selects none of its profiles.");
       service.erase("profiles");
       (is_selected ? kept : skipped)[name] = std::move(service);
     }
@@ -160,7 +211,10 @@ class ProjectReader {
         if (!needed.contains(name) && name != "default") project_.document[part].erase(name);
       }
     }
-    for (auto& [name, service] : kept.items()) check_dependencies(name, service, kept, skipped);
+    for (const auto& service : kept.items()) {
+      if (!project_.problems.attempt([&] { check_dependencies(service.key(), service.value(), kept, skipped); }))
+        service.value().erase("depends_on");
+    }
     project_.document["services"] = std::move(kept);
   }
 
@@ -191,16 +245,17 @@ class ProjectReader {
       return value != nullptr || found == own.end() ? value : found->get_ptr<const std::string*>();
     };
     Variables variables;
-    require_variables(project_.name, fmt::format("services.{}.env_file", name), list_at(service, "env_file"));
-    for (const Json& each : list_at(service, "env_file")) {
+    const Json env_files = take_member(service, "env_file");
+    require_variables(project_.name, fmt::format("services.{}.env_file", name), env_files);
+    for (const Json& each : env_files) {
       const std::string path = text_at(each, "path");
       if (!each.value("required", true) && !folder_.has(path)) {
         if (path.find_first_of("/~") == 0 || path.starts_with("../"))
           warn(fmt::format("{} runs without {}, which is not in the application's folder.", name, path));
         continue;
       }
-      folder_.read_variables(path, name, outer, variables,
-                             text_at(each, "format") == "raw" ? EnvFormat::kRaw : EnvFormat::kCompose);
+      const EnvFormat format = text_at(each, "format") == "raw" ? EnvFormat::kRaw : EnvFormat::kCompose;
+      project_.problems.attempt([&] { folder_.read_variables(path, name, outer, variables, format); });
     }
     std::vector<std::string> unset;
     for (const auto& [variable, value] : own.items()) {
@@ -209,8 +264,8 @@ class ProjectReader {
       if (value.is_null()) require_variables(project_.name, fmt::format("services.{}.environment", name), variable);
       if (value.is_null()) unset.push_back(variable);
     }
-    if (!unset.empty()) warn(fmt::format("{} runs without {}, which .env does not set.", name, joined(unset)));
-    service.erase("env_file");
+    if (!unset.empty())
+      project_.remark(fmt::format("{} runs without {}, which .env does not set.", name, joined(unset)));
     service.erase("environment");
     deployed_.insert(variables.begin(), variables.end());
     if (!variables.empty()) service["environment"] = variables;
@@ -245,7 +300,12 @@ class ProjectReader {
   void take_config(const std::string& key, Json& config) {
     const std::string subject = "The config " + key;
     require_one_source(subject, config);
-    if (flag_at(config, "external")) return;
+    const bool has_source = config.contains("file") || config.contains("content") || config.contains("environment");
+    if (flag_at(config, "external") || (!has_source && project_.is_incomplete)) return;
+    if (config.contains("file") && options_.local != nullptr &&
+        options_.local->kind_of(text_at(config, "file")) == LocalPath::Kind::kFolder)
+      throw AppProblem{fmt::format("{} names the folder {}", subject, text_at(config, "file")),
+                       "A config is one file. Mount the folder under the service's \"volumes\"."};
     if (config.contains("environment") && !config.contains("text"))
       throw AppProblem{fmt::format("{} needs ${{{}}}", subject, text_at(config, "environment")),
                        "Variables get their values from the file .env next to the Compose file."};
@@ -293,6 +353,8 @@ class ProjectReader {
     for (const char* source : {"file", "environment", "value"}) secret.erase(source);
   }
 
+  const ProjectOptions& options_;
+  Project project_;
   Budget& budget_;
   Folder folder_;
   Loader loader_;
@@ -300,14 +362,29 @@ class ProjectReader {
   Scope dot_env_{&platform_, {}};  // of the application's folder
   Scope scope_{&dot_env_, {}};     // of the first Compose file's folder, if that is another one
   std::set<std::pair<std::string, std::string>> deployed_;  // the environments of all services
-  Project project_;
 };
 
 }  // namespace
 
 Project read_project(const std::string& name, const FileReader& read, const Variables& variables,
-                     const std::string& file, Budget& budget) {
-  return ProjectReader(name, read, variables, budget).read(file);
+                     const ProjectOptions& options, Budget& budget) {
+  return ProjectReader(name, read, variables, options, budget).read();
+}
+
+std::string stated_name(const FileReader& read, const Variables& variables, const ProjectOptions& options) {
+  Budget budget;
+  try {
+    return ProjectReader("", read, variables, options, budget).read_name();
+  } catch (const AppProblem&) {
+    return {};  // read_project() reports it
+  }
+}
+
+std::string app_name_of(const std::string& project) {
+  static const RE2 kOthers("[^a-z0-9-]", RE2::Latin1);
+  std::string name = ascii_lower(project);
+  RE2::GlobalReplace(&name, kOthers, "-");
+  return name.erase(0, name.find_first_not_of('-'));
 }
 
 }  // namespace terrace::compose

@@ -3,21 +3,45 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "compose/budget.h"
+#include "compose/local_files.h"
+#include "compose/problems.h"
 #include "compose/source.h"
 
 namespace terrace::compose {
 
-inline constexpr size_t kMaxSecretBytes = 4096;  // the limit of SSM
+inline constexpr size_t kMaxSecretBytes = 4096;         // the limit of SSM
+inline constexpr size_t kMaxConfigBytes = 1000 * 1024;  // Docker's limit
 
 struct SecretSource {
   std::string file;                  // empty unless the value is in a file
   std::optional<std::string> value;  // of its variable
+};
+
+// How a service's image is built.
+struct Build {
+  nlohmann::json definition;               // its `build`, with the paths from the application's folder
+  std::string image;                       // that a registry may have; empty if the name is only for this machine
+  std::optional<AppProblem> problem = {};  // why it can't be built; only for one that has an `image`
+};
+
+struct Builds {
+  std::map<std::string, Build> services;
+  std::map<std::string, SecretSource> secrets;  // by key
+  Variables secret_variables;                   // the variable of each secret that comes from one, by key
+};
+
+struct ProjectOptions {
+  std::vector<std::string> files = {};      // as with `docker compose -f`
+  std::vector<std::string> env_files = {};  // as with --env-file
+  LocalFiles* local = nullptr;              // without it, nothing is built and no path of the project is mounted
+  std::set<std::string> volumes = {};       // the keys of those that the application has had
 };
 
 struct Project {
@@ -26,12 +50,30 @@ struct Project {
   std::map<std::string, std::string> configs;   // contents by key, without external configs
   std::map<std::string, SecretSource> secrets;  // by key, without those that `terrace apps secret` sets
   std::vector<std::string> sources;             // the files that were read, which excludes those of secrets
-  std::vector<std::string> warnings;            // whole sentences
+  std::string directory;                        // of its first Compose file
+  Builds builds;
+  std::vector<std::string> warnings;      // whole sentences
+  std::set<std::string> harmless;         // those warnings that ask for no action
+  std::vector<std::string> translations;  // a line for each mounted path of the project, and each build
+  Problems problems;
+  bool is_incomplete = false;  // the values that had problems were left out
+
+  void remark(const std::string& sentence) {
+    warnings.push_back(sentence);
+    harmless.insert(sentence);
+  }
 };
 
-// `variables` are the platform's, such as TERRACE_CLUSTER. If `file` is not empty, it is the only Compose file, as with
-// `docker compose -f`. Throws AppProblem.
+// `variables` are the platform's, such as TERRACE_CLUSTER. Throws AppProblem if the project can't be read at all. The
+// result has the other problems.
 Project read_project(const std::string& name, const FileReader& read, const Variables& variables,
-                     const std::string& file, Budget& budget);
+                     const ProjectOptions& options, Budget& budget);
+
+// Returns the name that a project gives itself, with COMPOSE_PROJECT_NAME or `name`. Returns an empty string if it has
+// none, or can't be read.
+std::string stated_name(const FileReader& read, const Variables& variables, const ProjectOptions& options);
+
+// Returns the name of a project or a folder with the characters that an application's name may have.
+std::string app_name_of(const std::string& project);
 
 }  // namespace terrace::compose

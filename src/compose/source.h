@@ -5,13 +5,19 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace terrace {
 
 // An error in an application. `summary` has no full stop; `detail` explains the fix.
 struct AppProblem {
+  struct Further {
+    std::string summary;
+    std::string detail;
+  };
   std::string summary;
   std::string detail;
+  std::vector<Further> more = {};  // the other errors of the same files
 };
 
 // Returns a file of the folder, or nullopt if there is none at that path. Throws AppProblem if it cannot be read.

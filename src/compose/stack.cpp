@@ -1,5 +1,6 @@
 #include "compose/stack.h"
 
+#include <array>
 #include <set>
 
 #include <fmt/format.h>
@@ -7,6 +8,7 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/files.h"
 #include "compose/keys.h"
 #include "compose/merge.h"
 
@@ -23,9 +25,15 @@ std::string singular(const std::string& part) {
   return part.substr(0, part.size() - 1);
 }
 
-// Removes the ignored keys below `mapping`, and adds their paths to `ignored`. Throws AppProblem for a refused key.
+struct DroppedKeys {
+  Problems& problems;
+  std::set<std::string> ignored = {};
+  std::set<std::string> harmless = {};
+};
+
+// Removes the unsupported keys below `mapping`.
 void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, const std::string& prefix,
-                      std::set<std::string>& ignored) {
+                      DroppedKeys& dropped) {
   for (auto each = mapping.begin(); each != mapping.end();) {
     const Key* child = key.child(each.key());
     if (child == nullptr) {
@@ -34,9 +42,9 @@ void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, c
     }
     const std::string path = prefix + each.key();
     if (child->support == Support::kUsed) {
-      if (child->form == Form::kMapping) drop_unsupported(*child, *each, owner, path + ".", ignored);
+      if (child->form == Form::kMapping) drop_unsupported(*child, *each, owner, path + ".", dropped);
       if (child->form == Form::kList || child->form == Form::kNamed) {
-        for (Json& entry : *each) drop_unsupported(*child, entry, owner, path + ".", ignored);
+        for (Json& entry : *each) drop_unsupported(*child, entry, owner, path + ".", dropped);
       }
       if (child->form == Form::kPairs) {
         for (Json& value : *each) value = value.is_null() ? Json("") : std::move(value);
@@ -49,27 +57,31 @@ void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, c
     }
     const bool is_set = *each != false && !each->empty();
     if (is_set && child->support == Support::kRefused)
-      throw AppProblem{fmt::format("{} can't use {}", owner, path), child->reason};
-    if (is_set) ignored.insert(path);
+      dropped.problems.add({fmt::format("{} can't use {}", owner, path), child->reason});
+    if (is_set) (child->support == Support::kHarmless ? dropped.harmless : dropped.ignored).insert(path);
     each = mapping.erase(each);
   }
 }
 
 void drop_unsupported_keys(Project& project) {
+  std::map<std::string, std::vector<std::string>> harmless;  // services by key
   for (auto& [part, entries] : project.document.items()) {
     const Key& key = *compose_keys().child(part);
     if (key.support == Support::kRefused && !entries.empty())
-      throw AppProblem{fmt::format("{} can't use {}", project.name, part), key.reason};
+      project.problems.add({fmt::format("{} can't use {}", project.name, part), key.reason});
     for (auto& [name, entry] : entries.items()) {
       const bool is_service = part == "services";
       const std::string owner = is_service ? name : fmt::format("The {} {}", singular(part), name);
-      std::set<std::string> ignored;
-      drop_unsupported(key, entry, owner, "", ignored);
-      if (!ignored.empty())
+      DroppedKeys dropped{project.problems};
+      drop_unsupported(key, entry, owner, "", dropped);
+      for (const std::string& path : dropped.harmless) harmless[path].push_back(name);
+      if (!dropped.ignored.empty())
         project.warnings.push_back(fmt::format("{} {} without {}, which terrace does not support.", owner,
-                                               is_service ? "runs" : "is created", fmt::join(ignored, ", ")));
+                                               is_service ? "runs" : "is created", fmt::join(dropped.ignored, ", ")));
     }
   }
+  for (const auto& [path, services] : harmless)
+    project.remark(fmt::format("{} is not used, for {}.", path, joined(services)));
   project.document.erase("models");
 }
 
@@ -94,14 +106,14 @@ void check_external_entries(Project& project) {
 
 void check_configs_and_secrets(Project& project) {
   for (const std::string part : {"configs", "secrets"}) {
-    for (const auto& [name, service] : project.document["services"].items()) {
+    for_each_service(project, [&](const std::string& name, const Json& service) {
       for (const Json& each : list_at(service, part.c_str()))
-        definition_of(project, part, text_at(each, "source"), name);
-    }
+        project.problems.attempt([&] { definition_of(project, part, text_at(each, "source"), name); });
+    });
     for (auto& [name, entry] : project.document[part].items()) {
       const bool is_external = flag_at(entry, "external");
       if (!is_external && !take_member(entry, "name").is_null())
-        project.warnings.push_back(fmt::format(
+        project.remark(fmt::format(
             "The {} {} does not use its \"name\" setting: terrace generates a new name whenever it changes.",
             singular(part), name));
       if (is_external && part == "configs")
@@ -135,16 +147,37 @@ void check_name_in_docker(const Project& project, const std::string& kind, const
                                longest)};
 }
 
-void translate_to_stack(Project& project, Budget& budget) {
-  drop_unsupported_keys(project);
-  check_external_entries(project);
-  check_labels(project);
-  translate_services(project, budget);
-  translate_https(project);
-  translate_ports(project, budget);
-  translate_networks(project);
-  translate_mounts(project, budget);
-  check_configs_and_secrets(project);
+void for_each_service(Project& project, const std::function<void(const std::string& name, Json& service)>& step) {
+  for (const auto& each : project.document["services"].items())
+    project.problems.attempt([&] { step(each.key(), each.value()); });
+}
+
+std::string key_from(const std::string& identity) {
+  constexpr size_t kMaxReadableLength = 48, kHashLength = 6;
+  static const RE2 kSeparators("[^a-zA-Z0-9]+");
+  std::string readable = identity;
+  RE2::GlobalReplace(&readable, kSeparators, "-");
+  return readable.substr(0, kMaxReadableLength) + "-" + short_hash(identity).substr(0, kHashLength);
+}
+
+void translate_to_stack(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget) {
+  const std::array<std::function<void()>, 11> steps = {[&] { translate_project_paths(project, read, options, budget); },
+                                                       [&] { drop_unsupported_keys(project); },
+                                                       [&] { check_external_entries(project); },
+                                                       [&] { check_labels(project); },
+                                                       [&] { translate_secret_variables(project); },
+                                                       [&] { translate_services(project, budget); },
+                                                       [&] { translate_https(project); },
+                                                       [&] { translate_ports(project, budget); },
+                                                       [&] { translate_networks(project); },
+                                                       [&] { translate_mounts(project, budget); },
+                                                       [&] { check_configs_and_secrets(project); }};
+  try {
+    for (const std::function<void()>& step : steps) project.problems.attempt(step);
+  } catch (const Json::exception&) {
+    if (project.problems.empty()) throw;  // otherwise a step has met what an earlier one refused
+  }
+  project.problems.throw_if_any();
 }
 
 }  // namespace terrace::compose

@@ -13,8 +13,8 @@
 
 namespace terrace::compose {
 
-// Changes the project's document, and adds warnings. Throws AppProblem.
-void translate_to_stack(Project& project, Budget& budget);
+// Changes the project's document, and adds warnings. Throws AppProblem, with all that the project has.
+void translate_to_stack(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget);
 
 // Its steps, each in a file of its own.
 // Returns whether the service has a schedule. Profiles do not apply to it.
@@ -22,12 +22,32 @@ bool is_scheduled(const nlohmann::json& service);
 // Checks schedules. Labels those of the `awaited` services that are migrations, and returns them.
 std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
 
+void translate_project_paths(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget);
+void translate_secret_variables(Project& project);
 void check_labels(Project& project);
 void translate_services(Project& project, Budget& budget);
 void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);
 void translate_networks(Project& project);
+
+// Calls `step` for each service, and adds what it throws to the project's problems.
+void for_each_service(Project& project,
+                      const std::function<void(const std::string& name, nlohmann::json& service)>& step);
+
+// Returns a key that is readable, and that differs for each `identity`. It must never change: data is kept under it.
+std::string key_from(const std::string& identity);
+
+// Returns the KEY of a value "secret://KEY", or an empty string.
+std::string secret_of_variable(const nlohmann::json& value);
+// The key of a service that lists its secret variables, each with "variable" and "source". Docker rejects it, so an
+// older agent can't deploy the service without them.
+inline constexpr const char* kSecretVariablesKey = "secret_environment";
+// The top-level key with the conditions of depends_on, by service and dependency.
+inline constexpr const char* kOrderKey = "x-terrace-order";
+
+// Returns a text in which swarm mode finds no template.
+std::string escape_templates(std::string text);
 
 // Returns whether the nodes' own programs use a port.
 bool is_node_port(int port, std::string_view protocol);

@@ -103,14 +103,14 @@ void keep_available(Project& project, const std::string& name, Json& service) {
 
 void translate_https(Project& project) {
   std::map<std::string, std::string> owners;  // services by host
-  for (auto& [name, service] : project.document["services"].items()) {
+  for_each_service(project, [&](const std::string& name, Json& service) {
     const std::vector<PublicHost> hosts = take_hosts(name, service);
     std::vector<std::string> names = take_redirects(name, service);
     for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel}) {
       if (hosts.empty() && object_at(object_at(service, "deploy"), "labels").contains(label))
         project.warnings.push_back(fmt::format("{} has {}, which has no effect without {}.", name, label, kHttpsLabel));
     }
-    if (hosts.empty()) continue;
+    if (hosts.empty()) return;
     // Such a host would redirect to itself.
     if (std::ranges::count(names, host_part(hosts.front().name)) > 0)
       throw AppProblem{fmt::format("{} redirects {} to itself", name, host_part(hosts.front().name)),
@@ -125,7 +125,7 @@ void translate_https(Project& project) {
     keep_available(project, name, service);
     if (object_at(service, "networks").empty()) service["networks"]["default"] = Json::object();
     service["networks"][kHttpsNetwork] = Json::object();
-  }
+  });
   if (owners.empty()) return;
   if (project.document["networks"].contains(kHttpsNetwork))
     throw AppProblem{fmt::format("{} can't have a network named {}", project.name, kHttpsNetwork),

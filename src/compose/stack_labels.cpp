@@ -100,9 +100,9 @@ void check_labels_of(const std::string& owner, Json& holder, LabelPlace place) {
 
 void check_labels(Project& project) {
   std::string backups;
-  for (auto& [name, service] : project.document["services"].items()) {
-    check_labels_of(name, service, LabelPlace::kContainer);
-    if (!service.contains("deploy")) continue;
+  for_each_service(project, [&](const std::string& name, Json& service) {
+    project.problems.attempt([&] { check_labels_of(name, service, LabelPlace::kContainer); });
+    if (!service.contains("deploy")) return;
     check_labels_of(name, service["deploy"], LabelPlace::kService);
     const Json& labels = object_at(service["deploy"], "labels");
     const std::string own = text_at(labels, kBackupLabel);
@@ -113,11 +113,12 @@ void check_labels(Project& project) {
     if (labels.contains(kWatchLabel) && !labels.contains(kAlarmLabel))
       project.warnings.push_back(
           fmt::format("{} has {}, which has no effect without {}.", name, kWatchLabel, kAlarmLabel));
-  }
+  });
   for (const std::string kind : {"volume", "network", "config", "secret"}) {
-    for (auto& [name, entry] : project.document[kind + "s"].items())
-      check_labels_of(fmt::format("The {} {}", kind, name), entry,
-                      kind == "volume" ? LabelPlace::kVolume : LabelPlace::kElsewhere);
+    const LabelPlace place = kind == "volume" ? LabelPlace::kVolume : LabelPlace::kElsewhere;
+    for (const auto& each : project.document[kind + "s"].items())
+      project.problems.attempt(
+          [&] { check_labels_of(fmt::format("The {} {}", kind, each.key()), each.value(), place); });
   }
 }
 

@@ -9,7 +9,6 @@
 #include "base/file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "compose/files.h"
 #include "compose/labels.h"
 #include "compose/merge.h"
 #include "compose/stack.h"
@@ -20,15 +19,6 @@ namespace terrace::compose {
 namespace {
 
 using Json = nlohmann::json;
-
-// Returns the key for a service's volume without a name. It must never change: the data is kept under it.
-std::string key_for_path(const std::string& service, const std::string& path) {
-  constexpr size_t kMaxReadableLength = 48, kHashLength = 6;
-  static const RE2 kSeparators("[^a-zA-Z0-9]+");
-  std::string readable = service + path;
-  RE2::GlobalReplace(&readable, kSeparators, "-");
-  return readable.substr(0, kMaxReadableLength) + "-" + short_hash(service + path).substr(0, kHashLength);
-}
 
 class MountTranslator {
  public:
@@ -42,7 +32,7 @@ class MountTranslator {
     for (const Json& each : take_member(service, "tmpfs")) mounts.push_back(tmpfs_mount(each.get<std::string>()));
     std::set<std::string> targets;
     for (Json& mount : mounts) {
-      check_mount(mount);
+      if (!project_.problems.attempt([&] { check_mount(mount); })) continue;
       if (!targets.insert(clean_path(text_at(mount, "target"))).second)
         throw AppProblem{fmt::format("{} has two mounts at {}", name, text_at(mount, "target")), "Remove one of them."};
     }
@@ -94,7 +84,7 @@ class MountTranslator {
 
   // Docker would give each new task an empty volume.
   void name_volume(Json& mount) {
-    const std::string key = key_for_path(name_, clean_path(text_at(mount, "target")));
+    const std::string key = key_from(name_ + clean_path(text_at(mount, "target")));
     project_.document["volumes"].emplace(key, Json::object());
     mount["source"] = key;
   }
@@ -137,8 +127,13 @@ class MountTranslator {
     const std::string type = text_at(mount, "type"), source = text_at(mount, "source");
     const std::string target = text_at(mount, "target");
     if (type == "bind" && !source.starts_with('/'))
-      throw AppProblem{fmt::format("{} mounts {} from this machine", name_, source.empty() ? "a folder" : source),
-                       "Nodes don't have that folder. Use a config or a volume."};
+      throw AppProblem{fmt::format("{} mounts {} from this machine", name_,
+                                   source.empty()               ? "a folder"
+                                   : mounts_project_path(mount) ? shown_path(source)
+                                                                : source),
+                       mounts_project_path(mount)
+                           ? "Only \"terrace apps deploy\" uploads a project's files. Use a config or a volume."
+                           : "Nodes don't have that path. Move it into the project, and write it as ./NAME."};
     if (!target.starts_with('/'))
       throw AppProblem{fmt::format("{} has a mount with the target \"{}\"", name_, target),
                        "The target must be an absolute path in the container."};
@@ -220,10 +215,10 @@ void translate_mounts(Project& project, Budget& budget) {
   for (const auto& [name, volume] : project.document["volumes"].items()) {
     const Status<AppProblem> checked =
         is_shared_volume(volume) ? check_shared_volume(name, volume) : Status<AppProblem>();
-    if (!checked.ok()) throw AppProblem{checked.error()};
+    if (!checked.ok()) project.problems.add(checked.error());
   }
   MountTranslator translator(project, budget);
-  for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
+  for_each_service(project, std::bind_front(&MountTranslator::translate, &translator));
   translator.warn_of_local_data();
 }
 

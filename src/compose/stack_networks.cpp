@@ -1,10 +1,12 @@
 // Translates networks. In a swarm they are overlays over all nodes.
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/https_label.h"
 #include "compose/merge.h"
 #include "compose/stack.h"
 
@@ -29,6 +31,36 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   if (mode == "host" && (!flag_at(host, "external") || host.value("name", "host") != "host"))
     throw AppProblem{name + " can't use network_mode: host",
                      "The application's network \"host\" hides the nodes' host network. Rename it."};
+}
+
+// Returns the other names under which services are reached: from container_name and links.
+std::map<std::string, std::set<std::string>> take_aliases(Project& project) {
+  std::map<std::string, std::set<std::string>> aliases;
+  for (auto& [name, service] : project.document["services"].items()) {
+    aliases[name].insert(text_at(service, "container_name"));
+    service.erase("container_name");
+    for (const Json& link : take_member(service, "links")) {
+      const std::vector<std::string> parts = split(link.get<std::string>() + ":", ':');
+      aliases[parts[0]].insert(parts[1]);
+    }
+  }
+  for (auto& [name, own] : aliases)
+    std::erase_if(
+        own, [&](const std::string& alias) { return alias.empty() || project.document["services"].contains(alias); });
+  return aliases;
+}
+
+// Only on the application's own networks: on a shared one, an alias could take requests from another application.
+void add_aliases(const Project& project, const std::set<std::string>& aliases, Json& service) {
+  if (aliases.empty()) return;
+  if (object_at(service, "networks").empty()) service["networks"]["default"] = Json::object();
+  for (auto& [name, settings] : service["networks"].items()) {
+    const Json& network = object_at(project.document.at("networks"), name.c_str());
+    if (name == kHttpsNetwork || flag_at(network, "external")) continue;
+    for (const std::string& alias : aliases) {
+      if (std::ranges::count(list_at(settings, "aliases"), Json(alias)) == 0) settings["aliases"].push_back(alias);
+    }
+  }
 }
 
 // Checks the networks of a service, and adds their names to `joined_networks`.
@@ -70,7 +102,8 @@ void translate_network(Project& project, const std::string& name, Json& network,
   }
   const std::string driver = text_at(network, "driver");
   if (driver == "bridge" || driver == "default") network.erase("driver");
-  if (driver == "bridge") warn("is an overlay over all nodes, not a bridge");
+  if (driver == "bridge")
+    project.remark(fmt::format("The network {} is an overlay over all nodes, not a bridge.", name));
   if (driver == "host" || driver == "macvlan" || driver == "ipvlan" || driver == "none" || driver == "null")
     throw AppProblem{fmt::format("The network {} can't use the driver {}", name, driver),
                      "That driver works on one machine only. Remove it to get an overlay, or use network_mode: host."};
@@ -82,12 +115,15 @@ void translate_network(Project& project, const std::string& name, Json& network,
 
 void translate_networks(Project& project) {
   std::set<std::string> joined_networks;
-  for (auto& [name, service] : project.document["services"].items()) {
+  const std::map<std::string, std::set<std::string>> aliases = take_aliases(project);
+  for_each_service(project, [&](const std::string& name, Json& service) {
     translate_network_mode(project, name, service);
+    add_aliases(project, aliases.at(name), service);
     translate_attachments(project, name, service, joined_networks);
-  }
-  for (auto& [name, network] : project.document["networks"].items())
-    translate_network(project, name, network, joined_networks.contains(name));
+  });
+  for (const auto& each : project.document["networks"].items())
+    project.problems.attempt(
+        [&] { translate_network(project, each.key(), each.value(), joined_networks.contains(each.key())); });
 }
 
 }  // namespace terrace::compose

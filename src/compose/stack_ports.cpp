@@ -8,6 +8,7 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/https_label.h"
 #include "compose/merge.h"
 #include "compose/stack.h"
 #include "compose/syntax.h"
@@ -80,8 +81,12 @@ class PortTranslator {
     std::set<std::string> seen;
     std::map<std::string, std::vector<std::string>> by_address;
     bool is_dropped = false;
+    is_public_ = is_public_ || object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel);
     for (const Json& entry : take_member(service, "ports")) {
-      const Port port = checked_port(name, entry);
+      Port port;
+      if (!project_.problems.attempt([&] { port = checked_port(name, entry); })) continue;
+      if (port.protocol == "tcp" && (port.published.first == 80 || port.published.first == 443))
+        web_ports_.try_emplace(port.published.first, name, port.target);
       if (is_on_host && !port.is_host_mode) {
         is_dropped = true;
         continue;
@@ -99,15 +104,26 @@ class PortTranslator {
         Json translated = port_for_docker(port, published);
         budget_.spend_on(translated);
         if (!seen.insert(json_text(translated)).second) continue;  // the same port at another address
-        if (published != 0) claim(name, port, published);
+        if (published != 0) project_.problems.attempt([&] { claim(name, port, published); });
         ports.push_back(std::move(translated));
       }
     }
     for (const auto& [address, names] : by_address)
-      warn(fmt::format("{} listens on {}{} at every address of the nodes, not only at {}.", name, names[0],
-                       names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "", address));
+      warn(
+          fmt::format("{} opens {}{} to the whole VPC and its other applications, not only to {}. Remove it from "
+                      "\"ports\", unless you want that: the application's services reach each other without it.",
+                      name, names[0], names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "", address));
     if (is_dropped) warn(name + " listens on the host network, so its ports are not used.");
     if (!ports.empty()) service["ports"] = std::move(ports);
+  }
+
+  void warn_of_own_proxy() {
+    if (is_public_ || web_ports_.empty()) return;
+    const auto& [published, owner] = *web_ports_.begin();
+    warn(
+        fmt::format("{} publishes port {}, which the internet can't reach. For a public address, add the label {}: "
+                    "\"HOST:{}\" under its \"deploy\". The load balancer has the certificate, and sends plain HTTP.",
+                    owner.first, published, kHttpsLabel, owner.second == 443 ? 80 : owner.second));
   }
 
  private:
@@ -128,6 +144,8 @@ class PortTranslator {
   Project& project_;
   Budget& budget_;
   std::map<std::string, std::pair<std::string, bool>> owners_;  // the service and its mode, by PORT/PROTOCOL
+  std::map<int, std::pair<std::string, uint64_t>> web_ports_;   // the service and its target, for 80 and 443
+  bool is_public_ = false;
 };
 
 }  // namespace
@@ -139,7 +157,8 @@ bool is_node_port(int port, std::string_view protocol) {
 
 void translate_ports(Project& project, Budget& budget) {
   PortTranslator translator(project, budget);
-  for (auto& [name, service] : project.document["services"].items()) translator.translate(name, service);
+  for_each_service(project, std::bind_front(&PortTranslator::translate, &translator));
+  translator.warn_of_own_proxy();
 }
 
 }  // namespace terrace::compose

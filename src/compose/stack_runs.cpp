@@ -64,7 +64,7 @@ bool is_scheduled(const Json& service) {
 
 std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget) {
   Json& services = project.document["services"];
-  for (const auto& [name, service] : services.items()) check_schedule(name, service);
+  for_each_service(project, check_schedule);
   std::set<std::string> migrations;
   for (const std::string& name : awaited) {
     if (is_scheduled(services.at(name)))

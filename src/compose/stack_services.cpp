@@ -34,11 +34,6 @@ std::string without_templates(const std::string& text) {
   static const RE2 kAction(R"(((?s:.*?))(\{\{-?\s*(?:["`]\{\{["`]|(?:[^{}]|\{[^{}])*)\s*-?\}\}))");
   static const RE2 kForSwarm(R"(\.(Service|Node|Task)\.|["`]\{\{)");
   static const RE2 kBlockStart(R"(^\{\{-?\s*(if|range|with)\b)"), kBlockEnd(R"(^\{\{-?\s*end\b)");
-  static const RE2 kOpening(R"(\{\{)");
-  const auto escaped = [](std::string plain) {
-    RE2::GlobalReplace(&plain, kOpening, R"({{"{{"}})");
-    return plain;
-  };
   std::string result, before, action;
   re2::StringPiece rest(text);
   int blocks = 0;
@@ -46,33 +41,34 @@ std::string without_templates(const std::string& text) {
   while (RE2::Consume(&rest, kAction, &before, &action)) {
     const bool is_kept =
         blocks > 0 || RE2::PartialMatch(action, kForSwarm) || (has_variables && action.find('$') != std::string::npos);
-    result += is_kept ? escaped(before) + action : escaped(before + action);
+    result += is_kept ? escape_templates(before) + action : escape_templates(before + action);
     if (!is_kept) continue;
     has_variables = has_variables || action.find(":=") != std::string::npos;
     blocks += int{RE2::PartialMatch(action, kBlockStart)} - int{RE2::PartialMatch(action, kBlockEnd)};
   }
-  return result + escaped(std::string(rest));
+  return result + escape_templates(std::string(rest));
 }
 
 class ServiceTranslator {
  public:
-  ServiceTranslator(const std::string& name, Json& service, std::vector<std::string>& warnings, Budget& budget)
-      : name_(name), service_(service), warnings_(warnings), budget_(budget) {}
+  ServiceTranslator(Project& project, const std::string& name, Json& service, Budget& budget)
+      : project_(project), name_(name), service_(service), budget_(budget) {}
 
   // `is_awaited` means that another service waits for this one to complete.
-  void translate(bool is_awaited, const std::set<std::string>& migrations) {
-    check_image();
-    translate_commands();
-    translate_environment();
-    translate_health_check();
+  void translate(bool is_awaited) {
+    Problems& problems = project_.problems;
+    problems.attempt([&] { check_name_in_docker(project_, "service", name_); });
+    problems.attempt([&] { check_image(); });
+    problems.attempt([&] { translate_commands(); });
+    problems.attempt([&] { translate_environment(); });
+    problems.attempt([&] { translate_health_check(); });
     translate_security_options();
     translate_dns_options();
-    warn_of_other_services(migrations);
-    translate_restart(is_awaited);
-    translate_limits();
-    check_mode();
+    problems.attempt([&] { translate_restart(is_awaited); });
+    problems.attempt([&] { translate_limits(); });
+    problems.attempt([&] { check_mode(); });
     for (const Json& each : list_at(object_at(deploy(), "placement"), "constraints"))
-      check_constraint(each.get<std::string>());
+      problems.attempt([&] { check_constraint(each.get<std::string>()); });
     for (const Json& each : list_at(service_, "cap_add")) {
       if (ascii_upper(each.get<std::string>()) == "ALL") warn("has all capabilities, which makes it root on its node");
     }
@@ -86,7 +82,7 @@ class ServiceTranslator {
   }
 
  private:
-  void warn(const std::string& predicate) { warnings_.push_back(fmt::format("{} {}.", name_, predicate)); }
+  void warn(const std::string& predicate) { project_.warnings.push_back(fmt::format("{} {}.", name_, predicate)); }
   [[noreturn]] void refuse(const std::string& predicate, std::string fix) const {
     throw AppProblem{fmt::format("{} {}", name_, predicate), std::move(fix)};
   }
@@ -97,16 +93,12 @@ class ServiceTranslator {
     static const RE2 kReference(
         R"((?:(?:[a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(?::\d+)?/)?)"
         R"([a-z0-9]+(?:(?:[._/]|__|-+)[a-z0-9]+)*(?::\w[\w.-]{0,127})?(?:@\w+:[0-9a-f]{32,})?)");
-    const bool is_built = !take_member(service_, "build").is_null();
     const std::string image = text_at(service_, "image");
-    if (image.empty() && is_built)
-      refuse("has \"build\" but no \"image\"",
-             "Nodes do not build images. Build and push the image, and set \"image\" to its name.");
-    if (image.empty()) refuse("has no image", "Set \"image\", for example image: nginx:1.27.");
+    if (image.empty() && project_.is_incomplete) return;
+    if (image.empty()) refuse("has no image", "Set \"build\" or \"image\", for example image: nginx:1.27.");
     if (!RE2::FullMatch(image, kReference))
       refuse(fmt::format("has the invalid image \"{}\"", image),
              "Write [REGISTRY/]NAME[:TAG], with the name in lower case.");
-    if (is_built) warn(fmt::format("runs {} as it was pushed: nodes do not build images", image));
   }
 
   void translate_commands() {
@@ -149,8 +141,9 @@ class ServiceTranslator {
       value = without_templates(value.get<std::string>());
     }
     if (!passwords.empty())
-      warn(fmt::format("has {} in its environment, which anyone with access to Docker can read. A secret is safer",
-                       joined(passwords)));
+      warn(fmt::format(
+          "has {} in its environment, which is stored unencrypted. A secret is safer: write secret://KEY as the value",
+          joined(passwords)));
   }
 
   void translate_health_check() {
@@ -180,29 +173,6 @@ class ServiceTranslator {
     for (const Json& each : take_member(service_, "dns_opt"))
       options += (options.empty() ? "" : " ") + each.get<std::string>();
     if (!options.empty()) service_["deploy"]["labels"][kDnsOptionsLabel] = options;
-  }
-
-  void warn_of_other_services(const std::set<std::string>& migrations) {
-    std::vector<std::string> awaited;
-    const Json dependencies = take_member(service_, "depends_on");
-    for (const auto& [other, dependency] : dependencies.items()) {
-      if (!migrations.contains(other) && !migrations.contains(name_)) awaited.push_back(other);
-    }
-    std::vector<std::pair<std::string, std::string>> aliases = {{name_, text_at(service_, "container_name")}};
-    for (const Json& link : take_member(service_, "links")) {
-      const std::vector<std::string> parts = split(link.get<std::string>() + ":", ':');
-      aliases.emplace_back(parts[0], parts[1]);
-    }
-    service_.erase("container_name");
-    if (!awaited.empty())
-      warn(
-          fmt::format("starts without waiting for {}: depends_on has no effect, so the service must retry until its "
-                      "dependencies are ready",
-                      joined(awaited)));
-    for (const auto& [service, alias] : aliases) {
-      if (!alias.empty() && alias != service)
-        warnings_.push_back(fmt::format("Other services reach {0} by the name {0}, not by {1}.", service, alias));
-    }
   }
 
   void translate_restart(bool is_awaited) {
@@ -296,13 +266,40 @@ class ServiceTranslator {
                        constraint));
   }
 
+  Project& project_;
   const std::string& name_;
   Json& service_;
-  std::vector<std::string>& warnings_;
   Budget& budget_;
 };
 
+// The swarm leader waits for service_healthy, and for migrations.
+void take_dependencies(Project& project, const std::set<std::string>& migrations) {
+  Json order;
+  bool is_ordered = false;
+  std::vector<std::string> unordered;
+  for (auto& [name, service] : project.document["services"].items()) {
+    std::vector<std::string> awaited;
+    const Json dependencies = take_member(service, "depends_on");
+    for (const auto& [other, dependency] : dependencies.items()) {
+      const bool waits_for_health = text_at(dependency, "condition") == "service_healthy";
+      order[name][other] = text_at(dependency, "condition");
+      is_ordered = is_ordered || waits_for_health;
+      if (!waits_for_health && !migrations.contains(other) && !migrations.contains(name)) awaited.push_back(other);
+    }
+    if (!awaited.empty()) unordered.push_back(fmt::format("{} starts without waiting for {}", name, joined(awaited)));
+  }
+  if (is_ordered) project.document[kOrderKey] = std::move(order);
+  if (!unordered.empty())
+    project.remark(joined(unordered, "; ") + ". To wait, set condition: service_healthy in depends_on.");
+}
+
 }  // namespace
+
+std::string escape_templates(std::string text) {
+  static const RE2 kOpening(R"(\{\{)");
+  RE2::GlobalReplace(&text, kOpening, R"({{"{{"}})");
+  return text;
+}
 
 void translate_services(Project& project, Budget& budget) {
   Json& services = project.document["services"];
@@ -312,11 +309,12 @@ void translate_services(Project& project, Budget& budget) {
       if (text_at(dependency, "condition") == "service_completed_successfully") awaited.insert(other);
     }
   }
-  const std::set<std::string> migrations = mark_runs(project, awaited, budget);
-  for (auto& [name, service] : services.items()) {
-    check_name_in_docker(project, "service", name);
-    ServiceTranslator(name, service, project.warnings, budget).translate(awaited.contains(name), migrations);
-  }
+  std::set<std::string> migrations;
+  project.problems.attempt([&] { migrations = mark_runs(project, awaited, budget); });
+  take_dependencies(project, migrations);
+  for_each_service(project, [&](const std::string& name, Json& service) {
+    ServiceTranslator(project, name, service, budget).translate(awaited.contains(name));
+  });
 }
 
 }  // namespace terrace::compose

@@ -10,6 +10,7 @@
 #include <re2/re2.h>
 
 #include "base/duration.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::compose {
@@ -186,6 +187,27 @@ std::optional<Json> parse_mount(const std::string& text) {
 
 std::optional<CommandLine> parse_command_line(std::string_view line) {
   return CommandSplitter().split(line);
+}
+
+bool mounts_project_path(const Json& mount) {
+  const std::string source = text_at(mount, "source");
+  return text_at(mount, "type") == "bind" && !source.empty() && source.find_first_of("/~") != 0 &&
+         source.find_first_of(":\\") == std::string::npos;
+}
+
+std::string shown_path(const std::string& path) {
+  const bool has_start = path == "." || path == ".." || path.starts_with("../") || path.find_first_of("/~") == 0;
+  return has_start || is_remote(path) ? path : "./" + path;
+}
+
+std::string repository_of(const std::string& image) {
+  const std::string name = image.substr(0, image.find('@'));
+  const size_t last = name.find_last_of("/:");
+  return last != std::string::npos && name[last] == ':' ? name.substr(0, last) : name;
+}
+
+bool is_remote(const std::string& path) {
+  return path.find("://") != std::string::npos || path.starts_with("git@") || path.starts_with("github.com/");
 }
 
 }  // namespace terrace::compose

@@ -37,4 +37,13 @@ struct CommandLine {
 };
 std::optional<CommandLine> parse_command_line(std::string_view line);
 
+// Returns whether a mount's source is a relative path.
+bool mounts_project_path(const nlohmann::json& mount);
+// Returns whether a path, such as a build's context, is a URL or a git repository.
+bool is_remote(const std::string& path);
+// Returns an image's name without its tag and digest.
+std::string repository_of(const std::string& image);
+// Returns a path as a Compose file has it: "./conf".
+std::string shown_path(const std::string& path);
+
 }  // namespace terrace::compose

@@ -27,6 +27,13 @@ std::string swarm_name(const SwarmView& view) {
   return view.engine.swarm + "/" + std::to_string(view.record ? view.record->generation : 0);
 }
 
+// A manager that does not respond can't become the leader now, and an older agent rejects such a version.
+bool all_have_secret_variables(const SwarmView& view) {
+  return std::ranges::all_of(view.peers, [](const SwarmPeer& peer) {
+    return !peer.is_etcd() || peer.contact == Contact::kNone || peer.has_secret_variables;
+  });
+}
+
 }  // namespace
 
 Containers::Containers(const Parts& parts)
@@ -56,11 +63,26 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  terms_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
-                                     effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
-                                     parts.root, log_, parts.groups, parts.activity, *parts.watch,
+  terms_.emplace(Applications::Parts{effects.loop,
+                                     effects.clock,
+                                     effects.files,
+                                     effects.random,
+                                     processes_,
+                                     effects.network,
+                                     parts.client,
+                                     store_,
+                                     parts.etcd,
+                                     docker_,
+                                     parts.settings,
+                                     parts.root,
+                                     log_,
+                                     parts.groups,
+                                     parts.activity,
+                                     *parts.watch,
                                      [this] { return agent_.view().state_in_etcd; },
-                                     [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
+                                     [this] { return swarm_name(agent_.view()); },
+                                     [this] { agent_.hurry(); },
+                                     [this] { return all_have_secret_variables(agent_.view()); }});
 }
 
 Task<void> Containers::run() {

@@ -15,6 +15,28 @@ void describe_target(Fields& fields, AppTarget& target) {
   fields.optional("restarts", target.restarts);
 }
 
+// An older agent must not take a part for the whole, so it finds no id for a part that it does not know. It keeps the
+// member "wave" when it goes on, and that is then outdated.
+void describe_part(Fields& fields, AppRecord& record) {
+  std::string none, of_wave, of_stage;
+  (record.is_wave ? of_wave : of_stage) = record.deploy;
+  int64_t since = record.since;
+  const bool has_wave = fields.group("wave", record.is_wave, [&](Fields& wave) {
+    wave.always("deploy", of_wave);
+    wave.always("since", since);
+  });
+  const bool is_preparing = fields.group("preparing", record.stage != AppStage::kWhole, [&](Fields& preparing) {
+    bool is_migrating = record.stage == AppStage::kMigrations;
+    preparing.always("deploy", of_stage);
+    preparing.always("migrations", record.migrations);
+    preparing.always("migrating", is_migrating);
+    record.stage = is_migrating ? AppStage::kMigrations : AppStage::kDependencies;
+  });
+  fields.always("deploy", is_preparing ? none : of_stage);
+  record.is_wave = has_wave && of_stage.empty() && since == record.since;
+  record.deploy = record.is_wave ? of_wave : of_stage;
+}
+
 }  // namespace
 
 std::string to_string(AppPhase phase) {
@@ -51,6 +73,12 @@ void describe(Fields& fields, EmptyVolumes& volumes) {
   fields.required("names", volumes.names);
 }
 
+void describe(Fields& fields, ProjectOrigin& origin) {
+  fields.optional("name", origin.name);
+  fields.always("place", origin.place);
+  fields.optional("remote", origin.has_remote);
+}
+
 void describe(Fields& fields, DesiredApp& desired) {
   fields.layout = Layout::kIndented;
   fields.required("request", desired.request);
@@ -68,6 +96,7 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("change", desired.change);
   fields.optional("maintenance", desired.maintenance);
   fields.optional("empty_volumes", desired.empty_volumes);
+  fields.optional("project", desired.project);
 }
 
 void describe(Fields& fields, AppRecord& record) {
@@ -95,15 +124,7 @@ void describe(Fields& fields, AppRecord& record) {
   fields.optional("kept_secrets", record.kept_secrets);
   fields.optional("fingerprints", record.fingerprints);
   fields.optional("excused", record.excused);
-  const bool is_preparing = fields.group("preparing", record.stage != AppStage::kWhole, [&](Fields& preparing) {
-    bool is_migrating = record.stage == AppStage::kMigrations;
-    preparing.always("deploy", record.deploy);
-    preparing.always("migrations", record.migrations);
-    preparing.always("migrating", is_migrating);
-    record.stage = is_migrating ? AppStage::kMigrations : AppStage::kDependencies;
-  });
-  std::string none;  // an older agent must not take a part for the whole version
-  fields.always("deploy", is_preparing ? none : record.deploy);
+  describe_part(fields, record);
 }
 
 void describe(Fields& fields, AppRecords& records) {

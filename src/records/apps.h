@@ -66,6 +66,14 @@ struct EmptyVolumes {
   bool operator==(const EmptyVolumes&) const = default;
 };
 
+// The Compose project that an application was last deployed from.
+struct ProjectOrigin {
+  std::string name;         // from `name:` or COMPOSE_PROJECT_NAME; empty if it has none
+  std::string place;        // its git repository's name and its path there, or else the last two folders of its path
+  bool has_remote = false;  // the repository's name is that of its remote, and so the same on every machine
+  bool operator==(const ProjectOrigin&) const = default;
+};
+
 // The desired state of an application.
 struct DesiredApp {
   std::string request;  // a new id for each request
@@ -83,6 +91,7 @@ struct DesiredApp {
   std::optional<Change> change = {};  // it is outdated unless its id is `request`: older programs keep it as it is
   std::optional<Maintenance> maintenance = {};
   std::optional<EmptyVolumes> empty_volumes = {};
+  std::optional<ProjectOrigin> project = {};  // nullopt until a command of version 0.3 has deployed it
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }
@@ -127,7 +136,10 @@ struct AppRecord {
   int64_t retries = 0;                 // of a rollout to `good` that has failed
   bool is_requested = false;           // this rollout is the first for `request`
   std::set<std::string> missing_volumes = {};  // `failed` was refused, because it would have found these empty
+  // `services` are only those that others of this stage wait for. The others follow once these run.
+  bool is_wave = false;
 
+  bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;
   bool operator==(const AppRecord&) const = default;
 };
@@ -140,6 +152,7 @@ struct Notification {
 };
 
 void describe(Fields& fields, AppVersion& version);
+void describe(Fields& fields, ProjectOrigin& origin);
 void describe(Fields& fields, DesiredApp& desired);
 void describe(Fields& fields, AppRecord& record);
 void describe(Fields& fields, AppRecords& records);

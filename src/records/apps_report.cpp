@@ -134,6 +134,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("features", report.features);
   fields.optional("lagging_proxies", report.lagging_proxies);
   fields.optional("old_proxies", report.old_proxies);
+  fields.optional("architectures", report.architectures);
   fields.optional("usage", report.usage);
 }
 

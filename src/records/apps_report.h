@@ -128,7 +128,9 @@ inline constexpr const char* kHistory = "history";
 inline constexpr const char* kRestart = "restart";
 inline constexpr const char* kMaintenance = "maintenance";
 inline constexpr const char* kRequestLogs = "request_logs";
-inline constexpr const char* kVolumeCopies = "volume_copies";  // it places volumes, and knows their single copies
+inline constexpr const char* kVolumeCopies = "volume_copies";        // it places volumes, and knows their single copies
+inline constexpr const char* kHealthyOrder = "healthy_order";        // depends_on with service_healthy
+inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it
 }  // namespace feature
 
 struct AppsReport {
@@ -146,6 +148,7 @@ struct AppsReport {
   std::set<std::string> features = {};
   std::set<std::string> lagging_proxies = {};  // the workers that take requests, and have not loaded the routes yet
   std::set<std::string> old_proxies = {};      // those whose agents do not tell
+  std::set<std::string> architectures = {};    // of the workers: "amd64", "arm64"
   std::optional<Usage> usage = {};             // nullopt in the reports of older agents
 };
 

@@ -41,6 +41,7 @@ void describe(Fields& fields, SwarmObject& object) {
 void describe(Fields& fields, SwarmStatus& status) {
   if (fields.is_reading() || status.leaving != Leaving::kNo)
     fields.always("leaving", AsWord<Leaving>{status.leaving, kLeavingWords, Leaving::kNo});
+  fields.optional("secret_variables", status.has_secret_variables);
   if (fields.is_reading() && fields.has("swarm")) status.membership.emplace();
   if (!status.membership) return;
   fields.always("swarm", status.membership->record);

@@ -43,6 +43,7 @@ struct SwarmMembership {
 struct SwarmStatus {
   std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
   Leaving leaving = Leaving::kNo;
+  bool has_secret_variables = false;  // its agent can deploy them
   bool operator==(const SwarmStatus&) const = default;
 };
 

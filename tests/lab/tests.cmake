@@ -7,7 +7,7 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape
-  SmallNodes Cloned Drill)
+  SmallNodes Cloned FromSource Drill)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.

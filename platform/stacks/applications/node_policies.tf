@@ -72,6 +72,13 @@ resource "aws_iam_role_policy" "managers" {
         Action   = ["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"]
         Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
       },
+      # The swarm leader deletes the old images that terrace has built.
+      {
+        Sid      = "ExpireImages"
+        Effect   = "Allow"
+        Action   = ["ecr:BatchDeleteImage", "ecr:DescribeImages"]
+        Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
+      },
       # A search by creation token names no file system.
       {
         Sid      = "FindFileSystem"

@@ -34,6 +34,12 @@ Result<std::string, aws::ApiError> bucket_region(const Cluster& cluster) {
 
 }  // namespace
 
+Failure<Error> refused(const AppProblem& problem) {
+  if (problem.more.empty()) return refuse(problem.summary, problem.detail);
+  return refuse(problem.summary, fmt::format("{}\n\nThe files have {} errors. \"terrace apps check\" lists them all.",
+                                             problem.detail, problem.more.size() + 1));
+}
+
 Status<> check_cluster_name(const std::string& name) {
   static const RE2 kName("[a-z]([a-z0-9-]{0,30}[a-z0-9])?");
   if (RE2::FullMatch(name, kName)) return {};
@@ -81,8 +87,7 @@ Failure<Error> unknown_service(const std::string& app, const std::string& servic
 }
 
 Failure<Error> agent_too_old(const std::string& feature) {
-  return refuse("The agent of the swarm's leader is too old for " + feature,
-                R"(Run "terrace upgrade" and "terrace up existing", then "terrace roll etcd".)");
+  return refuse("The agent of the swarm's leader is too old for " + feature, kUpgradeAgents);
 }
 
 Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& name, bool changes) {

@@ -16,12 +16,13 @@
 namespace terrace::cluster {
 
 // Turn the problem of an application's files into an error.
+Failure<Error> refused(const AppProblem& problem);
 inline Status<> checked(const Status<AppProblem>& done) {
-  return done.ok() ? Status<>() : refuse(done.error().summary, done.error().detail);
+  return done.ok() ? Status<>() : refused(done.error());
 }
 template <typename T>
 Result<T> checked(Result<T, AppProblem> result) {
-  if (!result.ok()) return refuse(result.error().summary, result.error().detail);
+  if (!result.ok()) return refused(result.error());
   return std::move(*result);
 }
 
@@ -37,6 +38,8 @@ std::vector<std::string> image_volume_warnings(const AppsReport& report, const s
 std::map<std::string, std::string> owners_of_hosts(const AppsReport& report);
 Failure<Error> unknown_app(const std::string& app);
 Failure<Error> unknown_service(const std::string& app, const std::string& service);
+inline constexpr const char* kUpgradeAgents =
+    R"(Run "terrace upgrade" and "terrace up existing", then "terrace roll etcd".)";
 Failure<Error> agent_too_old(const std::string& feature);
 
 class Apps {

@@ -4,8 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
-#include "cluster/apps/apps.h"
-#include "cluster/apps/folder.h"
+#include "cluster/apps/deploy_plan.h"
 
 namespace terrace::cluster {
 
@@ -17,25 +16,6 @@ struct AppRequest {
   std::string verb = {};     // "scale" or "restart", for a request that keeps the version
 };
 
-struct DeployedVersion {
-  node::StoredVersion stored;
-  node::Composition composition;
-};
-
-// What a deploy would do.
-struct DeployPlan {
-  LocalApp app;
-  std::string running_name;  // empty if the application is not deployed
-  std::optional<DeployedVersion> running;
-  std::map<std::string, node::SecretValue> stored_secrets;  // the current values in SSM, by key
-  std::set<std::string> changed_secrets;
-  bool awaits_database = false;
-  bool unlists = false;
-  std::string commit;  // as in Origin
-};
-
-// Only reads, and makes every check.
-Result<DeployPlan> plan_deploy(Apps& apps, const AppFolder& folder);
 Result<AppRequest> deploy(Apps& apps, DeployPlan plan);
 
 // `version` may also name an entry of the history: "v12". Without it, deploys the last earlier version that has run.

@@ -5,10 +5,16 @@
 #include <filesystem>
 #include <set>
 #include "base/encoding.h"
+#include "base/json_fields.h"
+#include "cluster/apps/project_files.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
 
 namespace terrace::cluster {
 
 namespace {
+
+namespace fs = std::filesystem;
 
 // The errors never show a value.
 Status<AppProblem> check_assignment(const std::string& assignment) {
@@ -30,50 +36,125 @@ Status<AppProblem> check_assignment(const std::string& assignment) {
   return {};
 }
 
+// Makes the paths of an option relative to the folder.
+Status<AppProblem> resolve(const char* option, std::vector<std::string>& paths, const FolderOptions& options) {
+  for (std::string& path : paths) {
+    if (path.empty() || path == "-")
+      return Failure{AppProblem{fmt::format("The -{} option names no file", option), "Give it a path."}};
+    std::error_code error;
+    fs::path found = fs::path(options.path) / path;
+    if (!fs::exists(found, error)) found = fs::absolute(fs::path(options.origin) / path, error);
+    if (!fs::exists(found, error))
+      return Failure{
+          AppProblem{fmt::format("{} does not exist", to_utf8(path)), fmt::format("Check the value of -{}.", option)}};
+    found = clean_path(found.string());
+    path = (fs::canonical(found.parent_path(), error) / found.filename()).lexically_relative(options.path).string();
+  }
+  return {};
+}
+
+Status<AppProblem> check_name(const std::string& name) {
+  const Status<AppProblem> checked = node::check_app_name(name);
+  if (checked.ok()) return {};
+  return Failure{AppProblem{checked.error().summary, checked.error().detail + " Choose another name with -name."}};
+}
+
 }  // namespace
 
-AppFolder::AppFolder(const Host& host, std::string path, std::string name, std::vector<std::string> assignments)
-    : host_(host), folder_(std::move(path)), name_(std::move(name)), assignments_(std::move(assignments)) {
-  if (const Result<FileInfo, FileError> info = host.files.info(folder_); info.ok() && !info->is_directory) {
-    file_ = std::filesystem::path(folder_).filename().string();
-    folder_ = directory_of(folder_);
-  }
+Result<AppFolder, AppProblem> AppFolder::open(const Host& host, Processes& processes, FolderOptions options) {
   std::error_code error;
-  if (name_.empty()) name_ = std::filesystem::canonical(folder_, error).filename().string();
+  if (!host.files.exists(options.path))
+    return Failure{AppProblem{fmt::format("No application in {}", options.path), "There is no such folder."}};
+  if (!fs::is_directory(options.path, error)) {
+    options.files.insert(options.files.begin(), fs::path(options.path).filename().string());
+    options.path = directory_of(options.path);
+  }
+  const fs::path folder = fs::canonical(options.path, error);
+  if (error) return Failure{AppProblem{fmt::format("{} can't be read", options.path), error.message() + "."}};
+  options.path = folder.string();
+  for (const std::string& each : options.assignments) TRY(check_assignment(each));
+  if (!options.name.empty()) TRY(check_name(options.name));
+  TRY(resolve("f", options.files, options));
+  TRY(resolve("env-file", options.env_files, options));
+  TRY(resolve("upload", options.uploads, options));
+  return AppFolder(host, processes, std::move(options));
 }
 
-Status<AppProblem> AppFolder::check() const {
-  if (!host_.files.exists(folder_))
-    return Failure{AppProblem{fmt::format("No application in {}", folder_), "There is no such folder."}};
-  for (const std::string& each : assignments_) {
-    if (Status<AppProblem> checked = check_assignment(each); !checked.ok()) return checked;
-  }
-  const Status<AppProblem> name = node::check_app_name(name_);
-  if (name.ok()) return {};
-  return Failure{AppProblem{name.error().summary, name.error().detail + " Choose another name with -name."}};
+AppFolder::AppFolder(const Host& host, Processes& processes, FolderOptions options)
+    : host_(host),
+      options_(std::move(options)),
+      tree_(std::make_shared<WorkTree>(host.loop, processes, project_directory())) {}
+
+fs::path AppFolder::project_directory() const {
+  return clean_path(join_path(path(), options_.files.empty() ? "." : directory_of(options_.files[0])));
 }
 
-Result<LocalApp, AppProblem> AppFolder::read(Variables variables) const {
-  if (const Status<AppProblem> checked = check(); !checked.ok()) return Failure{checked.error()};
-  std::set<std::string> intended;  // warnings
-  for (const std::string& each : assignments_) {
-    const std::string name = each.substr(0, each.find('='));
-    variables[name] = each.substr(name.size() + 1);
-    intended.insert(name + " in .env is not used.");
+std::string AppFolder::folder_name() const {
+  return compose::app_name_of(project_directory().filename().string());
+}
+
+Variables AppFolder::with_assignments(Variables variables) const {
+  for (const std::string& each : options_.assignments)
+    variables[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
+  return variables;
+}
+
+FolderReader AppFolder::reader() const {
+  FolderReader reader(host_.files, path());
+  reader.add_to_project(tree_->root());
+  for (const auto* paths : {&options_.files, &options_.env_files, &options_.uploads}) {
+    for (const std::string& each : *paths) reader.add_to_project(each);
   }
-  FolderReader reader(host_.files, folder_);
-  const FileReader read = [&reader](const std::string& path) { return reader.read(path); };
-  Result<node::AppPackage, AppProblem> package = node::package_application(name_, read, variables, file_);
-  if (!package.ok()) return Failure{package.error()};
-  std::erase_if(package->warnings, [&](const std::string& each) { return intended.contains(each); });
-  Result<std::map<std::string, std::string>, AppProblem> secrets = node::read_secret_values(*package, read);
-  if (!secrets.ok()) return Failure{secrets.error()};
-  for (const char* name : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
-    if (host_.has_variable(name))
-      package->warnings.push_back(fmt::format("{} from your shell is ignored. Set it in the file .env instead.", name));
+  return reader;
+}
+
+ProjectOrigin AppFolder::origin(const Variables& variables) const {
+  FolderReader files = reader();
+  const std::string name = compose::stated_name(std::bind_front(&FolderReader::read, &files),
+                                                with_assignments(variables), {options_.files, options_.env_files});
+  const fs::path directory = project_directory();
+  const std::string remote = tree_->remote();
+  const fs::path place = remote.empty() ? directory.parent_path().filename() / directory.filename()
+                                        : remote / directory.lexically_relative(tree_->root());
+  return {compose::app_name_of(name), to_utf8(clean_path(place.string())), !remote.empty()};
+}
+
+std::string AppFolder::new_name(const Variables& variables) const {
+  if (!given_name().empty()) return given_name();
+  const std::string stated = origin(variables).name;
+  return stated.empty() ? folder_name() : stated;
+}
+
+Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Variables& variables,
+                                             std::set<std::string> volumes) const {
+  TRY(check_name(name));
+  FolderReader files = reader();
+  const FileReader read = std::bind_front(&FolderReader::read, &files);
+  ProjectFiles local(path(), files, *tree_, options_.uploads);
+  const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(volumes)};
+  node::AppPackage package = TRY(node::package_application(name, read, with_assignments(variables), options));
+  for (const auto& [variable, value] : with_assignments({}))
+    std::erase(package.warnings, variable + " in .env is not used.");
+  std::map<std::string, std::string> secrets = TRY(node::read_secret_values(package, read));
+  for (const char* variable : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
+    if (host_.has_variable(variable))
+      package.warnings.push_back(
+          fmt::format("{} from your shell is ignored. Set it in the file .env instead.", variable));
   }
-  const std::string version = version_of(package->files);
-  return LocalApp{name_, version, std::move(*package), std::move(*secrets)};
+  const std::string version = version_of(package.files);
+  return LocalApp{name, version, std::move(package), std::move(secrets)};
+}
+
+void report_warnings(Reporter& reporter, const node::AppPackage& package) {
+  for (const std::string& each : package.translations) reporter.note(each);
+  std::string harmless;
+  for (const std::string& each : package.warnings) {
+    if (package.harmless.contains(each)) harmless += "\n  " + each;
+  }
+  if (!harmless.empty()) reporter.note("Harmless differences from docker compose:" + harmless);
+  for (const std::string& each : package.warnings) {
+    if (!package.harmless.contains(each)) reporter.caution(each);
+  }
 }
 
 nlohmann::json describe_version(const node::Composition& composition) {
@@ -82,6 +163,8 @@ nlohmann::json describe_version(const node::Composition& composition) {
     if (!entries.empty()) description[part] = entries;
   }
   for (nlohmann::json& service : description["services"]) {
+    for (const nlohmann::json& each : compose::take_member(service, compose::kSecretVariablesKey))
+      service["environment"][text_at(each, "variable")] = "secret://" + text_at(each, "source");
     if (service["deploy"]["labels"].empty()) service["deploy"].erase("labels");
     if (service["deploy"].empty()) service.erase("deploy");
   }

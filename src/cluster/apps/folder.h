@@ -3,8 +3,10 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <vector>
+#include "cluster/apps/work_tree.h"
 #include "cluster/host.h"
 #include "node/apps/versions/package.h"
 
@@ -17,24 +19,49 @@ struct LocalApp {
   std::map<std::string, std::string> secrets;  // the values from its files and variables, by key
 };
 
+// What the command line says about a project.
+struct FolderOptions {
+  std::string path;                      // a folder, or a Compose file in it
+  std::string origin;                    // where the command was started
+  std::string name;                      // may be empty
+  std::vector<std::string> assignments;  // NAME=VALUE
+  // These paths start at the folder, or else at the origin.
+  std::vector<std::string> files;
+  std::vector<std::string> env_files;
+  std::vector<std::string> uploads;
+};
+
 class AppFolder {
  public:
-  // `path` is a folder, or a Compose file in it. An empty `name` stands for the folder's. `assignments` are NAME=VALUE.
-  AppFolder(const Host& host, std::string path, std::string name, std::vector<std::string> assignments);
+  // Checks what needs no variables: that the folder and the named files exist, and the flags.
+  static Result<AppFolder, AppProblem> open(const Host& host, Processes& processes, FolderOptions options);
 
-  const std::string& name() const { return name_; }
-  // Checks what needs no variables: that the folder exists, and the flags.
-  Status<AppProblem> check() const;
-  // Makes every check that needs no cluster.
-  Result<LocalApp, AppProblem> read(Variables variables) const;
+  const std::string& path() const { return options_.path; }  // absolute
+  const std::string& given_name() const { return options_.name; }
+  // Returns the name of the first Compose file's folder, as an application's name.
+  std::string folder_name() const;
+  // Its name is an application's name, too.
+  ProjectOrigin origin(const Variables& variables) const;
+  // Returns the name that the project gets in a cluster that does not have it.
+  std::string new_name(const Variables& variables) const;
+
+  // Makes every check that needs no cluster. `volumes` are the keys of those that the application has had.
+  Result<LocalApp, AppProblem> read(const std::string& name, const Variables& variables,
+                                    std::set<std::string> volumes = {}) const;
 
  private:
+  AppFolder(const Host& host, Processes& processes, FolderOptions options);
+  std::filesystem::path project_directory() const;
+  Variables with_assignments(Variables variables) const;
+  FolderReader reader() const;
+
   const Host& host_;
-  std::string folder_;
-  std::string file_;  // the Compose file, if the command line named it
-  std::string name_;
-  std::vector<std::string> assignments_;
+  FolderOptions options_;  // all paths start at the folder
+  std::shared_ptr<WorkTree> tree_;
 };
+
+// Reports the translations and the warnings of a project, with the harmless ones as one group.
+void report_warnings(Reporter& reporter, const node::AppPackage& package);
 
 // Returns what Docker gets of a version, with the contents of its configs. Secrets appear by their keys only.
 nlohmann::json describe_version(const node::Composition& composition);

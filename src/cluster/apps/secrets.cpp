@@ -105,6 +105,16 @@ Result<std::vector<ListedSecret>> list_secrets(const Apps& apps, const std::stri
   return secrets;
 }
 
+Result<bool> has_login(const Apps& apps, const std::string& image, bool if_unknown) {
+  const Cluster& cluster = apps.cluster;
+  const Result<node::Logins> logins =
+      apps.run("Reading the registries' logins",
+               node::read_logins(cluster.aws().client(), cluster.values.name, {node::registry_of(image)}));
+  if (!logins.ok() && logins.error().code == Error::kDenied) return if_unknown;
+  if (!logins.ok()) return Failure{logins.error()};
+  return !logins->empty();
+}
+
 Status<> add_login(Apps& apps, const std::string& host, const std::string& credentials) {
   const std::string registry = node::registry_key(host);
   return change_logins(apps, [&](Json& auths) -> Status<> {

@@ -22,6 +22,8 @@ struct ListedSecret {
 Result<std::vector<ListedSecret>> list_secrets(const Apps& apps, const std::string& app);
 
 // `credentials` are USER:PASSWORD.
+// Returns whether the cluster has a login for an image's registry, or `if_unknown` if the caller may not read that.
+Result<bool> has_login(const Apps& apps, const std::string& image, bool if_unknown);
 Status<> add_login(Apps& apps, const std::string& host, const std::string& credentials);
 Status<> remove_login(Apps& apps, const std::string& host);
 

@@ -51,7 +51,8 @@ Status<> check_architecture_change(const Cluster& cluster, Reporter& reporter, c
     return fail_with(
         Error::kRefused, fmt::format("Some services cannot run on the new {} nodes of {}", next, group.role),
         fmt::format("Their images are built for other architectures:\n{}\nNo node was replaced. Build them with "
-                    "--platform linux/amd64,linux/arm64, deploy them, and run the command again.",
+                    "--platform linux/amd64,linux/arm64, which \"terrace apps deploy\" also takes. Deploy them, and "
+                    "run the command again.",
                     unfit));
   if (unknown.empty()) return {};
   reporter.warn(fmt::format("Cannot tell whether some images run on {}", next),

@@ -2,6 +2,7 @@
 
 #include "node/apps/announcement.h"
 #include "node/apps/runs/secret_users.h"
+#include "node/apps/tasks/image_fit.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/stalled_updates.h"
@@ -56,6 +57,8 @@ Applications::Applications(const Parts& parts)
       publisher_(parts.store, parts.clock, *parts.activity),
       logs_(parts.clock, tasks_, parts.store, parts.docker, observed_,
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
+      images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
+      all_have_secret_variables_(parts.all_have_secret_variables),
       warnings_(parts.log) {}
 
 Task<bool> Applications::run_stage(const char* subject, Task<Status<>> stage) {
@@ -97,6 +100,7 @@ Task<void> Applications::reconcile() {
   if (!has_records_ && !unreadable_.contains(checking)) co_return;
   if (stacks_.is_current()) co_await run_stage("announcing the routes", announce_routes());
   if (has_records_ && stacks_.is_current() && !were_databases_busy) reconcile_databases(was_busy);
+  if (has_records_ && stacks_.is_current()) images_.reconcile(stacks_.settings(), observed_.docker());
   rebalancer_.observe();
   routes_.observe();
   co_await run_stage("checking Docker's gossip", gossip_.observe());
@@ -210,8 +214,10 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
-  report.features = {feature::kVerifiedUrls, feature::kHistory,     feature::kRestart,
-                     feature::kMaintenance,  feature::kRequestLogs, feature::kVolumeCopies};
+  report.features = {feature::kVerifiedUrls, feature::kHistory,      feature::kRestart,     feature::kMaintenance,
+                     feature::kRequestLogs,  feature::kVolumeCopies, feature::kHealthyOrder};
+  if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
+  report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) {
     ProxyStates states = proxies();
     report.lagging_proxies = std::move(states.lagging);

@@ -1,6 +1,6 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
 // announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps tasks with
-// their volumes, rebalances, scales the workers, and publishes the history and the status.
+// their volumes, rebalances, scales the workers, deletes old images, and publishes the history and the status.
 #pragma once
 
 #include <functional>
@@ -10,6 +10,7 @@
 #include "node/apps/deploy/deployer.h"
 #include "node/apps/deploy/repository_sync.h"
 #include "node/apps/history/history_keeper.h"
+#include "node/apps/image_expiry.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/node_databases.h"
 #include "node/apps/placement/gossip_watch.h"
@@ -49,8 +50,9 @@ class Applications {
     Activity* activity;
     const BucketWatch& watch;
     std::function<bool()> has_old_agents = {};
-    std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
-    std::function<void()> hurry = [] {};                                // asks for the next pass without a pause
+    std::function<std::string()> swarm = [] { return std::string(); };      // returns RunView::swarm
+    std::function<void()> hurry = [] {};                                    // asks for the next pass without a pause
+    std::function<bool()> all_have_secret_variables = [] { return true; };  // of the managers
   };
   explicit Applications(const Parts& parts);
 
@@ -104,6 +106,8 @@ class Applications {
   WorkerGroup workers_;
   StatusPublisher publisher_;
   LogResponder logs_;
+  ImageExpiry images_;
+  std::function<bool()> all_have_secret_variables_;
   WarnOnce warnings_;
   std::map<std::string, Error> unreadable_;  // by stage, in this pass
   std::string routes_id_;                    // of the routes that the proxies should have

@@ -67,7 +67,7 @@ class SwarmAgent {
   // Sets whether this node is about to terminate or reboot.
   void leave_for(Leaving why) { leaving_ = why; }
 
-  SwarmStatus status() const { return SwarmStatus{membership_, leaving_}; }
+  SwarmStatus status() const { return {.membership = membership_, .leaving = leaving_, .has_secret_variables = true}; }
   const SwarmView& view() const { return view_; }      // the last complete poll
   const SwarmStep& last() const { return step_; }      // the step decided from it
   const std::string& error() const { return error_; }  // of that step; empty on success

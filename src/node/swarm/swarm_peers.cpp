@@ -59,6 +59,7 @@ SwarmPeer take_own(SwarmView* view) {
 // Sets the status that a node reports. A termination that AWS has announced stays.
 void set_reported_status(const SwarmStatus& status, SwarmPeer* peer) {
   peer->membership = status.membership;
+  peer->has_secret_variables = status.has_secret_variables;
   if (peer->leaving == Leaving::kNo) peer->leaving = status.leaving;
 }
 

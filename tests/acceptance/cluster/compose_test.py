@@ -87,7 +87,7 @@ class MostlyConfined(generator.Generator):
     """Nearly all of the generator's projects leave confinement in several ways. This keeps few of those."""
 
     def service(self, directory, port=None):
-        risky = {"cap_add", "logging", "security_opt", "volumes"}
+        risky = {"build", "cap_add", "logging", "security_opt", "volumes"}
         return {
             key: each for key, each in super().service(directory, port).items() if key not in risky or self.chance(0.3)
         }

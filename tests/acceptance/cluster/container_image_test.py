@@ -92,6 +92,20 @@ class ContainerImage(unittest.TestCase):
         self.assertEqual(self.ec2.describe_vpcs(Filters=[{"Name": "tag:Cluster", "Values": ["harbor"]}])["Vpcs"], [])
         self.assertEqual({path.lstat().st_uid for path in self.directory.rglob("*")}, {USER})
 
+    def test_a_deploy_builds_a_project_outside_of_the_working_directory(self) -> None:
+        self.terrace("new", "harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
+        self.directory /= "harbor"
+        with (self.directory / "cluster.tfvars").open("a") as values:
+            values.write("applications = { shop = {} }\n")
+        self.terrace("up", "-auto-approve", "applications")
+        project = self.home / "shop"
+        project.mkdir()
+        (project / "compose.yaml").write_text("services: {web: {build: .}}")
+        # The emulator has no registry. So the build stops itself, once Docker has run it with the project's files.
+        (project / "Dockerfile").write_text("FROM scratch\nCOPY compose.yaml /\nCOPY the-missing-file /\n")
+        _, errors = self.terrace("apps", "deploy", "-platform=linux/amd64", str(project), expect=1)
+        self.assertIn('"/the-missing-file": not found', errors)
+
     def test_it_has_the_operators_credentials_and_agent(self) -> None:
         socket = self.home / "agent"
         agent = self.enterContext(self.start("ssh-agent", "-D", "-a", socket))

@@ -14,6 +14,7 @@ import unittest
 
 import apps_engine
 import cluster
+import mock_buildx
 import nodes
 import world
 from polling import until
@@ -108,16 +109,17 @@ class Jobs(unittest.TestCase):
     def test_the_role_runs_its_application(self):
         job = self.job("shop")
         (self.folder / "compose.yaml").write_text(COMPOSE)
-        (self.folder / ".env").write_text("TAG=latest\n")
+        (self.folder / "Dockerfile").write_text("FROM scratch")
         step = WORKFLOW.rpartition("run: ")[2]
-        given = {"GITHUB_SHA": "abc123", "PATH": f"{os.path.dirname(job.program)}:{os.environ['PATH']}"}
+        given = mock_buildx.install(pathlib.Path(tempfile.mkdtemp(dir=self.root)))
+        given["PATH"] = f"{os.path.dirname(job.program)}:{given['PATH']}"
         woken = self.wake_tags()
         done = subprocess.run(["bash", "-c", step], cwd=self.folder, env=job.environment | given, capture_output=True)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertNotIn(b".env", done.stderr)
         self.assertNotEqual(self.wake_tags(), woken)
-        image = f"{world.ACCOUNT}.dkr.ecr.{world.REGION}.amazonaws.com/harbor/shop:abc123"
-        self.assertEqual(self.engine.stacks["shop"]["services"]["web"]["image"], image)
+        image = f"{world.ACCOUNT}.dkr.ecr.{world.REGION}.amazonaws.com/harbor/shop"
+        digest = mock_buildx.digest_of({"context": self.folder})
+        self.assertEqual(self.engine.stacks["shop"]["services"]["web"]["image"], f"{image}@{digest}")
 
         text = "a 'b' \"c\" $HOME ${X} $$ # d\\n\ne=f "
         second = """

@@ -18,7 +18,7 @@ Json container_of(const std::string& settings) {
     if (path != "compose.yaml") return std::nullopt;
     return "services: {web: {image: a, " + settings + "}}";
   };
-  const auto package = package_application("shop", read, {}, "");
+  const auto package = package_application("shop", read, {});
   if (!package.ok()) return package.error().summary;
   const Rendering rendering = *render("shop", "v1", package->composition, {}, {});
   const Json service = Json::parse(rendering.compose)["services"]["web"];

@@ -29,7 +29,9 @@ AppFiles web_service_with(const std::string& settings, const std::string& rest =
 }
 
 Result<AppPackage, AppProblem> packaged_project(const AppFiles& files, const std::string& file = "") {
-  return package_application("shop", folder_with(files), {{"TERRACE_REGION", "eu-west-1"}}, file);
+  compose::ProjectOptions options;
+  if (!file.empty()) options.files = {file};
+  return package_application("shop", folder_with(files), {{"TERRACE_REGION", "eu-west-1"}}, options);
 }
 
 // Returns "refused: " with the error, or the warnings.

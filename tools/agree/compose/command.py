@@ -23,8 +23,9 @@ import tempfile
 from typing import NamedTuple
 
 from compose import readers
-from compose.generator import generate
+from compose.generator import Generator, generate
 from compose.meaning import differences, meaning
+from compose.project_forms import with_builds, with_project_files
 
 
 class Programs(NamedTuple):
@@ -37,9 +38,9 @@ class Verdict(NamedTuple):
     lines: list[str]
 
 
-def compare_folder(programs: Programs, folder: pathlib.Path) -> Verdict:
-    compose = readers.read_with_compose(programs.compose, folder)
-    terrace = readers.read_with_terrace(programs.terrace, folder)
+def compare_folder(programs: Programs, folder: pathlib.Path, *options: str) -> Verdict:
+    compose = readers.read_with_compose(programs.compose, folder, *options)
+    terrace = readers.read_with_terrace(programs.terrace, folder, *options)
     if terrace.document is None:
         if compose.document is None:
             return Verdict("are refused by both", [])
@@ -50,7 +51,9 @@ def compare_folder(programs: Programs, folder: pathlib.Path) -> Verdict:
         return Verdict("differ", [f"only terrace refuses it: {terrace.messages}"])
     if compose.document is None:
         return Verdict("differ", [f"only Compose refuses it: {compose.messages.strip()}"])
-    lines = list(differences(meaning(compose.document, folder), meaning(terrace.document, folder)))
+    name = compose.document["name"]
+    expected = meaning(with_project_files(compose.document, folder), name)
+    lines = list(differences(expected, meaning(with_builds(terrace.document, terrace.builds or {}, folder), name)))
     if complaint := readers.docker_complaint(terrace.document, folder):
         lines.append(f"docker stack config refuses terrace's result: {complaint}")
     return Verdict("differ" if lines else "agree", lines)
@@ -59,10 +62,11 @@ def compare_folder(programs: Programs, folder: pathlib.Path) -> Verdict:
 def compare_seed(programs: Programs, seed: int) -> Verdict:
     with tempfile.TemporaryDirectory(prefix="compose-") as work:
         folder = pathlib.Path(work, "shop")
-        for path, text in generate(seed).items():
+        generator = Generator(seed)
+        for path, text in generator.project().items():
             (folder / path).parent.mkdir(parents=True, exist_ok=True)
             (folder / path).write_bytes(text.encode())
-        return compare_folder(programs, folder)
+        return compare_folder(programs, folder, *generator.options)
 
 
 def main(arguments: list[str], terrace: pathlib.Path) -> int:

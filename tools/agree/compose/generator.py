@@ -1,4 +1,4 @@
-"""Generates seeded Compose projects with override files, include, extends, profiles and env files."""
+"""Generates seeded Compose projects with override files, include, extends, profiles, env files, builds and mounts."""
 
 from __future__ import annotations
 
@@ -55,6 +55,7 @@ class Generator:
     def __init__(self, seed: int) -> None:
         self.rng = random.Random(seed)
         self.files: dict[str, str] = {}
+        self.options: list[str] = []  # for both programs
 
     def chance(self, probability: float) -> bool:
         return self.rng.random() < probability
@@ -98,8 +99,23 @@ class Generator:
             87,
         )
 
-    def volumes(self) -> list[Any]:
+    def folder(self, directory: str, files: dict[str, str]) -> str:
+        """Adds a folder, and returns its path from `directory`."""
+        name = f"d{len(self.files)}"
+        self.files |= {posixpath.join(directory, name, path): text for path, text in files.items()}
+        return name
+
+    def build(self, directory: str) -> Any:
+        context = self.one("", "./") + self.folder(directory, {"Dockerfile": "FROM a", "other": "FROM b"})
+        more = self.subset(dockerfile="other", target="${B}", args=self.pairs(["X", "Y"], ("A", "UNSET")))
+        return self.one(context, {"context": context} | more)
+
+    def volumes(self, directory: str) -> list[Any]:
+        file = "./" + self.file(directory, "mounted $A\n")
+        folder = self.folder(directory, self.one({"a": "1", "sub/b": "2"}, {".gitkeep": ""}, {}))
         return self.some(
+            self.one(f"{file}:/p", f"{file}:/p:ro", {"type": "bind", "source": file, "target": "/p"}),
+            self.one(f"./{folder}:/q", f"./{folder}/:/q:ro,z", {"type": "bind", "source": folder, "target": "/q"}),
             f"data:/a{self.one('', ':ro', ':rw,nocopy')}",
             f"/srv:{self.one('/a', '/b')}{self.one('', ':ro', ':z', ':ro,rslave', ':cached')}",
             "/anonymous",
@@ -142,7 +158,8 @@ class Generator:
             "shm_size": lambda: one("64m", 1048576),
             "group_add": lambda: some("mail", "1001"),
             "security_opt": lambda: some("no-new-privileges:true", "label=disable", "seccomp=unconfined"),
-            "volumes": self.volumes,
+            "volumes": lambda: self.volumes(directory),
+            "build": lambda: self.build(directory),
             "configs": lambda: self.grants("page", "inline"),
             "secrets": lambda: self.grants("token", "key"),
             "networks": lambda: one(some("front", "back"), {"back": {"aliases": some("n1", "n2")}, "default": None}),
@@ -228,6 +245,12 @@ class Generator:
             fixed["COMPOSE_PROFILES"] = self.one("", "p", "r,q", "*")
         if self.chance(0.35):
             main["include"] = [self.include(directory)]
+        if self.chance(0.3):
+            variables = {"URL": "secret://url"}
+            services["own"] = {"build": self.build(directory), "environment": variables, "links": ["db:store"]}
+            services["web"]["container_name"] = "site"
+        if self.chance(0.3):
+            main["name"] = self.one("named", "${A}-x")
         if self.chance(0.08):
             services["wrong"] = {"image": "wrong"} | self.one(*MISTAKES)
         overrides = [
@@ -241,7 +264,10 @@ class Generator:
             names = [first, *(f"more/o{i}.yaml" for i in range(len(overrides)))]
             for path, override in zip(names[1:], overrides, strict=True):
                 self.write(path, override)
-            fixed["COMPOSE_FILE"] = ":".join(names)
+            if self.chance(0.5):
+                fixed["COMPOSE_FILE"] = ":".join(names)
+            else:
+                self.options = [f"-f={each}" for each in names] + (["--env-file=.env"] if self.chance(0.7) else [])
         elif overrides:
             self.write(f"{name}.override.{self.one('yaml', 'yml')}", *overrides)
         if directory:

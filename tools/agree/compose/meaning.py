@@ -79,12 +79,12 @@ def mounts(service: Document) -> Document:
     return dict(settings(found))
 
 
-def grants(service: Document, part: str, folder: str) -> Document:
+def grants(service: Document, part: str, folder: str, contents: Document) -> Document:
     found = {}
     for each in service.get(part, []):
         mode = int(each["mode"], 8) if isinstance(each.get("mode"), str) else each.get("mode")
         target = posixpath.join(folder, each.get("target") or each["source"])
-        found[target] = [each["source"], each.get("uid"), each.get("gid"), mode]
+        found[target] = [contents.get(each["source"], each["source"]), each.get("uid"), each.get("gid"), mode]
     return found
 
 
@@ -116,7 +116,12 @@ def networks(service: Document) -> Document:
     return {name: sorted(set((each or {}).get("aliases", []))) for name, each in attachments.items()}
 
 
-def service_meaning(service: Document, is_awaited: bool) -> Document:
+def build_meaning(build: Document) -> Document:
+    arguments = {name: value for name, value in build.get("args", {}).items() if value is not None}
+    return dict(settings({key: build.get(key) for key in ("context", "dockerfile", "target")}), args=arguments)
+
+
+def service_meaning(service: Document, is_awaited: bool, configs: Document) -> Document:
     found: Document = settings({key: service.get(key) for key in [*PLAIN, "stop_grace_period", "healthcheck"]})
     if found.get("healthcheck", {}).get("disable"):
         found["healthcheck"].pop("test", None)
@@ -134,8 +139,9 @@ def service_meaning(service: Document, is_awaited: bool) -> Document:
         "extra_hosts": sorted({each.replace("=", ":", 1) for each in service.get("extra_hosts", [])}),
         "ports": [] if "host" in networks(service) else sorted(set(ports(service))),
         "mounts": mounts(service),
-        "configs": grants(service, "configs", "/"),
-        "secrets": grants(service, "secrets", "/run/secrets"),
+        "configs": grants(service, "configs", "/", configs),
+        "secrets": grants(service, "secrets", "/run/secrets", {}),
+        "build": build_meaning(service.get("build", {})),
         "networks": networks(service),
         "ulimits": {name: v if isinstance(v, dict) else {"soft": v, "hard": v} for name, v in limits.items()},
         "deploy": deployment(service, is_awaited),
@@ -144,38 +150,40 @@ def service_meaning(service: Document, is_awaited: bool) -> Document:
     return found | {key: service.get(key, []) for key in ("cap_add", "cap_drop", "dns", "dns_search")}
 
 
-def resource_meaning(part: str, key: str, entry: Document, folder: pathlib.Path) -> Document:
+def resource_meaning(part: str, key: str, entry: Document, project: str) -> Document:
     if part == "configs" and not entry.get("external"):
         if "file" in entry:
             return {"content": pathlib.Path(entry["file"]).read_bytes().decode(errors="replace")}
         return {"content": entry.get("content")}
-    name = entry.get("name") or (key if entry.get("external") else f"{folder.name}_{key}")
+    name = entry.get("name") or (key if entry.get("external") else f"{project}_{key}")
     kept = {key: entry.get(key) for key in ("driver_opts", "labels", "internal", "attachable", "external")}
     driver = None if entry.get("driver") in ("bridge", "default") else entry.get("driver")
     subnets = sorted(each["subnet"] for each in entry.get("ipam", {}).get("config", []))
     return dict(settings(kept | {"name": name, "driver": driver, "subnets": subnets}))
 
 
-def meaning(document: Document, folder: pathlib.Path) -> Document:
-    """Returns the services, and the networks, volumes and configs that they use."""
+def meaning(document: Document, project: str) -> Document:
+    """Returns the services with the contents of their configs, and the networks and volumes that they use."""
     awaited = {
         name
         for service in document["services"].values()
         for name, dependency in service.get("depends_on", {}).items()
         if dependency["condition"] == "service_completed_successfully"
     }
-    services = {name: service_meaning(each, name in awaited) for name, each in document["services"].items()}
+    configs = {
+        key: resource_meaning("configs", key, each, project) for key, each in document.get("configs", {}).items()
+    }
+    services = {name: service_meaning(each, name in awaited, configs) for name, each in document["services"].items()}
     found = {"services": services}
     for service in services.values():
         used = {
             "networks": [name for name in service["networks"] if name != "host"],
             "volumes": [each["source"] for each in service["mounts"].values() if "source" in each],
-            "configs": [each[0] for each in service["configs"].values()],
         }
         for part, keys in used.items():
             for key in keys:
                 entry = document.get(part, {}).get(key) or {}
-                found.setdefault(part, {})[key] = resource_meaning(part, key, entry, folder)
+                found.setdefault(part, {})[key] = resource_meaning(part, key, entry, project)
     return found
 
 

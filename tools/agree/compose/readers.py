@@ -19,6 +19,7 @@ class Reading(NamedTuple):
     document: Document | None  # None if the project is refused
     messages: str  # the error, or the warnings
     secrets: tuple[str, ...] = ()  # those that a deploy would store
+    builds: Document | None = None  # by service
 
 
 def find_compose() -> pathlib.Path | str:
@@ -53,19 +54,19 @@ def replaced(value: Any, old: str, new: str) -> Any:
     return value.replace(old, new) if isinstance(value, str) else value
 
 
-def read_with_compose(program: pathlib.Path, folder: pathlib.Path) -> Reading:
-    done = run([str(program), "--project-name", folder.name, "config", "--format", "json"], folder)
+def read_with_compose(program: pathlib.Path, folder: pathlib.Path, *options: str) -> Reading:
+    done = run([str(program), *options, "config", "--format", "json"], folder)
     return Reading(json.loads(done.stdout.replace("$$", "$")) if done.returncode == 0 else None, done.stderr)
 
 
-def read_with_terrace(program: pathlib.Path, folder: pathlib.Path) -> Reading:
-    done = run([str(program), "apps", "check", "-json"], folder)
+def read_with_terrace(program: pathlib.Path, folder: pathlib.Path, *options: str) -> Reading:
+    done = run([str(program), "apps", "check", "-json", *options], folder)
     if done.returncode not in (0, 1) or not done.stdout:
         raise RuntimeError(f"terrace exited with {done.returncode} in {folder}: {done.stderr}")
     result = json.loads(done.stdout)
     if not result["valid"]:
         return Reading(None, "{summary}. {detail}".format(**result["error"]))
-    return Reading(result["stack"], "\n".join(result["warnings"]), tuple(result["stored_secrets"]))
+    return Reading(result["stack"], "\n".join(result["warnings"]), tuple(result["stored_secrets"]), result["builds"])
 
 
 def docker_complaint(stack: Document, folder: pathlib.Path) -> str:

@@ -55,6 +55,10 @@ VALUES: Document = {
     "propagation": "rslave",
     "tmpfs.mode": 448,
     "extra_hosts": ["a=10.0.0.1"],
+    "build.context": "sub",
+    "build.dockerfile": "a.env",
+    "build.secrets": ["of-build"],
+    "build.secrets.[].source": "other-of-build",
     "restart": "always",
     "isolation": "default",
     "depends_on.*.restart": True,
@@ -78,6 +82,8 @@ SIBLINGS: dict[str, Document] = {
     "volumes.[]": {"type": "volume", "source": "x", "target": "/x"},
     "configs.[]": {"source": "x"},
     "secrets.[]": {"source": "x"},
+    "build": {"context": "."},
+    "build.secrets.[]": {"source": "of-build"},
     "depends_on.*": {"condition": "service_started"},
     "ulimits.*": {"soft": 2, "hard": 2},
 }
@@ -88,6 +94,8 @@ FILES = {
     "a.env": "A=1\n",
     "quoted.env": "A='2'\n",
     "sub/.env": "A=3\n",
+    "Dockerfile": "FROM a",
+    "sub/Dockerfile": "FROM b",
     "base.yaml": "services: {db: {image: b, user: base}}",
     "other.yaml": "services: {other: {image: 'c:${A:-0}'}}",
 }
@@ -153,6 +161,8 @@ def project_with(path: KeyPath, value: Any) -> Document:
     project: Document = {part: {"x": {}, "y": {}} for part in ("networks", "volumes", "secrets")}
     project["services"] = {"db": {"image": "b", "user": "db"}, "off": {"image": "b", "profiles": ["off"]}}
     project["configs"] = {key: {"content": key} for key in "xy"}
+    if "build" in path:
+        project["secrets"] |= {key: {"file": "quoted.env"} for key in ("of-build", "other-of-build")}
     if path[0] == "configs" and path[2] in ("file", "environment", "external"):
         project["configs"]["x"] = {}
     for part, entries in built.items():
@@ -185,7 +195,7 @@ class Sweep:
         if reading.document is None:
             is_deliberate = f"can't use {'.'.join(each for each in path[2:] if each not in '*[]') or path[0]}"
             return "refused" if is_deliberate in reading.messages else f"fails: {reading.messages}"
-        if (reading.document, reading.secrets) != (without.document, without.secrets):
+        if reading._replace(messages="") != without._replace(messages=""):
             return "used"
         return "warned of" if reading.messages != without.messages else "dropped in silence"
 

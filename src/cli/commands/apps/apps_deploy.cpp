@@ -6,6 +6,7 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/line_diff.h"
 #include "cli/views/yaml_text.h"
+#include "cluster/apps/image_builds.h"
 #include "cluster/apps/maintenance.h"
 #include "modules/git.h"
 #include "node/apps/deploy/deployment.h"
@@ -18,15 +19,21 @@ using cluster::LocalApp;
 
 // The flags that say how a folder is read.
 struct FolderFlags {
-  std::string name;
-  std::vector<std::string> assignments;
+  cluster::FolderOptions options;
 
   void add_to(Flags& flags) {
-    flags.text("name", &name, "NAME", "The application's name. Defaults to the folder's.");
+    flags.text("name", &options.name, "NAME",
+               "The application's name. Defaults to the project's name, or else the folder's.");
+    flags.list("f", &options.files, "COMPOSE_FILE", "Read this Compose file, and no override file. Can be repeated.");
+    flags.list("env-file", &options.env_files, "ENV_FILE",
+               "Read the variables from this file, in place of .env. Can be repeated.");
     flags.list(
-        "set", &assignments, "NAME=VALUE",
+        "set", &options.assignments, "NAME=VALUE",
         "Set a variable of the Compose file, or override one of .env. The value is plain text, and not for secrets. "
         "Can be repeated.");
+    flags.list("upload", &options.uploads, "MOUNTED",
+               "Ship this mounted path, even if git ignores it, it is outside of the project, or it was a volume. Its "
+               "files are not encrypted. Can be repeated.");
   }
 
   static std::string path_in(const Arguments& rest) {
@@ -35,10 +42,22 @@ struct FolderFlags {
     (void)Flags("", "").text("folder", &folder, "PATH", "").parse({"-folder=" + (rest.empty() ? "." : rest[0])});
     return clean_path(folder);
   }
-  cluster::AppFolder open(const cluster::Host& host, const Arguments& rest) const {
-    return {host, path_in(rest), name, assignments};
+  Result<cluster::AppFolder, AppProblem> open(const cluster::Host& host, Processes& processes, const Arguments& rest) {
+    options.path = path_in(rest);
+    options.origin = path_in({});
+    return cluster::AppFolder::open(host, processes, options);
   }
 };
+
+Result<std::set<std::string>> parse_platforms(const std::vector<std::string>& values) {
+  std::set<std::string> platforms;
+  for (const std::string& each : values.empty() ? values : split(joined(values, ","), ',')) {
+    if (each != "linux/amd64" && each != "linux/arm64")
+      return cluster::refuse(fmt::format("Invalid platform \"{}\"", each), "Nodes run linux/amd64 or linux/arm64.");
+    platforms.insert(each);
+  }
+  return platforms;
+}
 
 // Returns the git commit of a folder or a file, or else that of the CI job. May be empty.
 std::string commit_of(Context& context, const std::string& path) {
@@ -78,15 +97,49 @@ std::vector<std::string> stored_secrets(const LocalApp& app) {
 }
 
 nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
-  if (!app.ok())
-    return {{"valid", false}, {"error", {{"summary", app.error().summary}, {"detail", app.error().detail}}}};
+  if (!app.ok()) {
+    nlohmann::json errors = nlohmann::json::array({{{"summary", app.error().summary}, {"detail", app.error().detail}}});
+    for (const auto& each : app.error().more) errors.push_back({{"summary", each.summary}, {"detail", each.detail}});
+    return {{"valid", false}, {"error", errors[0]}, {"errors", errors}};
+  }
+  nlohmann::json builds = nlohmann::json::object();
+  for (const auto& [service, build] : app->package.builds.services) {
+    if (!build.problem) builds[service] = build.definition;
+  }
   return {{"valid", true},
           {"name", app->name},
           {"version", app->version},
           {"sources", app->package.sources},
           {"stored_secrets", stored_secrets(*app)},
           {"warnings", app->package.warnings},
+          {"harmless", app->package.harmless},
+          {"translations", app->package.translations},
+          {"builds", builds},
           {"stack", cluster::describe_version(app->package.composition)}};
+}
+
+std::string counted(size_t count, const char* noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
+  if (!app.ok()) {
+    context.fail(app.error().summary, app.error().detail);
+    for (const auto& each : app.error().more) context.fail(each.summary, each.detail);
+    reporter.note(fmt::format("The project can't be deployed: {}.", counted(app.error().more.size() + 1, "error")));
+    return 1;
+  }
+  const node::AppPackage& package = app->package;
+  context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
+  if (!app->secrets.empty())
+    context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
+  context.print(yaml_text(cluster::describe_version(package.composition)));
+  cluster::report_warnings(reporter, package);
+  const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
+  const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
+  reporter.note(
+      fmt::format("{} can be deployed{}.", app->name, warnings == 0 ? "" : ", with " + counted(warnings, "warning")));
+  return 0;
 }
 
 // Prints what differs from the running version.
@@ -95,7 +148,7 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
     return Failure{action_failed("Reading version " + plan.running_name, "it is missing or damaged in the bucket")};
   const nlohmann::json before = plan.running ? cluster::describe_version(plan.running->composition) : nlohmann::json();
   const nlohmann::json next = cluster::describe_version(plan.app.package.composition);
-  const bool has_changes = before != next || !plan.changed_secrets.empty();
+  const bool has_changes = before != next || !plan.changed_secrets.empty() || !plan.builds.empty();
   if (json) {
     const nlohmann::json result{
         {"name", plan.app.name},
@@ -105,6 +158,7 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
         {"before", before},
         {"after", next},
         {"changed_secrets", plan.changed_secrets},
+        {"builds", plan.builds},
         {"warnings", plan.app.package.warnings}};
     context.print(json_text(result) + "\n");
     return {};
@@ -119,6 +173,8 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
   for (const std::string& key : plan.changed_secrets)
     context.print(fmt::format("The secret {} would {}.\n", key,
                               plan.stored_secrets.contains(key) ? "get a new value" : "be stored"));
+  for (const std::string& service : plan.builds)
+    context.print(fmt::format("{} would be built. Only the build tells whether its image changes.\n", service));
   context.print(has_changes
                     ? "Dry run: nothing was changed.\n"
                     : fmt::format("No changes: version {} of {} is the same.\n", plan.running_name, plan.app.name));
@@ -152,7 +208,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
-              "values of secrets. Exits with 1 if a deploy would refuse its files. It needs no cluster and no "
+              "values of secrets. Lists all errors, and exits with 1 if a deploy would refuse its files. It needs no "
+              "cluster and no "
               "credentials, so the TERRACE_ variables may have placeholders, and the rules for listed applications "
               "are not checked.");
   folder.add_to(flags);
@@ -162,40 +219,51 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_query(context, json, [&](cluster::Directory& directory) -> Result<int> {
     const Variables variables = TRY(variables_without_aws(directory, cluster_name));
-    const Result<LocalApp, AppProblem> read = folder.open(directory, rest).read(variables);
-    if (json) {
-      context.print(json_text(check_result(read), 2) + "\n");
-      return read.ok() ? 0 : 1;
-    }
-    const LocalApp app = TRY(cluster::checked(read));
-    context.print(fmt::format("# {}, from {}\n", app.name, visible(joined(app.package.sources))));
-    if (!app.secrets.empty())
-      context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(app))));
-    context.print(yaml_text(cluster::describe_version(app.package.composition)));
-    for (const std::string& each : app.package.warnings) directory.reporter.caution(each);
-    return 0;
+    SystemProcesses processes(context.network);
+    const Result<cluster::AppFolder, AppProblem> opened = folder.open(directory, processes, rest);
+    const Result<LocalApp, AppProblem> read =
+        opened.ok() ? opened->read(opened->new_name(variables), variables) : Failure{opened.error()};
+    if (!json) return print_check(context, directory.reporter, read);
+    context.print(json_text(check_result(read), 2) + "\n");
+    return read.ok() ? 0 : 1;
   });
 }
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
   FolderFlags folder_flags;
   bool is_dry_run = false;
+  cluster::BuildOptions building;
+  std::vector<std::string> platforms;
   Flags flags("apps deploy [options] [FOLDER]",
               "Deploys the application in a folder with a compose.yaml, by default the working directory, and waits "
-              "until it runs. If a new version does not run, the last good one is deployed again. A Compose file in "
+              "until it runs. It first builds the services that have \"build\", with docker buildx. If a new version "
+              "does not run, the last good one is deployed again. A Compose file in "
               "place of the folder is read without its override file.");
   AppsCommand command(context, flags);
   folder_flags.add_to(flags);
-  flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version, and change nothing.");
+  flags.boolean("build", &building.builds_all, "Also build the services whose image can be pulled.");
+  flags.list("platform", &platforms, "PLATFORMS",
+             "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
+  flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version. Build and change nothing.");
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   return run_query(context, command.json, [&](cluster::Directory& directory) -> Result<int> {
-    const cluster::AppFolder folder = folder_flags.open(directory, command.rest);
-    TRY(cluster::checked(folder.check()));
+    SystemProcesses processes(context.network);
+    const cluster::AppFolder folder = TRY(cluster::checked(folder_flags.open(directory, processes, command.rest)));
+    building.platforms = TRY(parse_platforms(platforms));
     Apps apps = TRY(Apps::open(directory, command.cluster_name, !is_dry_run));
-    cluster::DeployPlan plan = TRY(cluster::plan_deploy(apps, folder));
+    const cluster::Buildx buildx(directory, processes);
+    cluster::DeployPlan plan = TRY(cluster::read_deploy(apps, folder));
+    TRY(cluster::choose_builds(apps, buildx, building, plan));
+    TRY(cluster::check_deploy(apps, plan));
     if (is_dry_run) return context.exit_code(print_differences(context, plan, command.json));
     plan.commit = commit_of(context, FolderFlags::path_in(command.rest));
+    if (!plan.builds.empty()) {
+      TRY(cluster::build_images(apps, buildx, building, plan));
+      TRY(cluster::require_no_session_lock(directory, apps.cluster));  // a build can take long
+      TRY(cluster::refresh_deploy(apps, plan));
+      TRY(cluster::check_deploy(apps, plan));
+    }
     return command.await(apps, TRY(cluster::deploy(apps, std::move(plan))));
   });
 }

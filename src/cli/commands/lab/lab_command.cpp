@@ -10,6 +10,7 @@
 
 #include "base/age.h"
 #include "base/encoding.h"
+#include "base/json_fields.h"
 #include "base/own_process.h"
 #include "base/text.h"
 #include "cli/commands/commands.h"
@@ -286,6 +287,21 @@ int lab_push_subcommand(Context& context, const Arguments& arguments) {
   return 0;
 }
 
+std::string docker_of(const Json& node) {
+  return "unix://" + text_at(node, "disk") + "/run/docker.sock";
+}
+
+// This machine's Docker can't reach the lab's registry. Returns that of a plain etcd node, or an empty string.
+std::string docker_for_builds(Lab& lab) {
+  const Result<Json> status = lab.control("GET", "/status");
+  if (!status.ok()) return {};
+  for (const Json& node : list_at(*status, "nodes")) {
+    if (text_at(node, "role") == "etcd" && text_at(node, "state") != "down" && list_at(node, "shell").empty())
+      return docker_of(node);
+  }
+  return {};
+}
+
 int exec_subcommand(Context& context, const Arguments& arguments) {
   std::string directory;
   std::string node;
@@ -321,9 +337,10 @@ int exec_subcommand(Context& context, const Arguments& arguments) {
         return context.fail(
             "-host does not work with -machines",
             "Each QEMU machine has its own kernel. Leave out -host, or leave out -node and use the node's address.");
-      if (shell.empty()) docker = "unix://" + (*found)["disk"].get<std::string>() + "/run/docker.sock";
+      if (shell.empty()) docker = docker_of(*found);
     }
   }
+  if (node.empty() && rest[0] == "terrace" && std::ranges::count(rest, "deploy") > 0) docker = docker_for_builds(lab);
   if (rest[0] == "terrace") rest[0] = own_program();
   const Result<int> code = lab.run(rest, network, {}, docker);
   return code.ok() ? *code : context.fail("Running " + rest[0] + " in the lab", code.error().message);

@@ -161,7 +161,10 @@ Result<int> Lab::run(const std::vector<std::string>& arguments, const std::strin
   }
   std::erase_if(environment, [](const std::string& each) { return each.starts_with("CURL_CA_BUNDLE="); });
   environment.push_back("CURL_CA_BUNDLE=" + directory_ + "/ca.pem");
-  if (!docker.empty()) environment.push_back("DOCKER_HOST=" + docker);
+  if (!docker.empty()) {
+    std::erase_if(environment, [](const std::string& each) { return each.starts_with("DOCKER_HOST="); });
+    environment.push_back("DOCKER_HOST=" + docker);
+  }
   return lab::run_inside(hub(), network, directory, arguments, environment);
 }
 

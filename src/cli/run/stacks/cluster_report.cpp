@@ -28,7 +28,8 @@ namespace terrace::cli {
 namespace {
 
 // The outputs of the platform's stacks that hold addresses.
-constexpr const char* kAddresses[] = {"dns_name", "endpoints", "name_servers", "nat_address"};
+constexpr const char* kAddresses[] = {"deploy_role_arns", "dns_name",    "endpoints",
+                                      "name_servers",     "nat_address", "repository_urls"};
 
 constexpr std::size_t kShortSummary = 80;
 

@@ -200,6 +200,7 @@ Composition composition_of(const std::string& app, const FileReader& read, Varia
   adapt_networks(document);
   take_configs(composition, reading);
   take_secrets(composition);
+  composition.order = object_at(*parsed, compose::kOrderKey);
   return composition;
 }
 

@@ -23,6 +23,7 @@ struct Composition {
   nlohmann::json document;                     // for Docker; render() adds the names of configs and secrets
   std::map<std::string, std::string> configs;  // contents by key, without external configs
   std::map<std::string, AppSecret> secrets;    // by key
+  nlohmann::json order = {};                   // the value of compose::kOrderKey, which older agents ignore
 };
 
 // `variables` are the platform's, such as TERRACE_CLUSTER. The version's .env file adds to them.

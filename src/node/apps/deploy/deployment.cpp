@@ -22,6 +22,7 @@
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/versions/changes.h"
 #include "node/apps/versions/migrations.h"
+#include "node/apps/versions/waves.h"
 #include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
 #include "node/docker/fields.h"
@@ -207,6 +208,27 @@ Task<Status<DeploymentError>> AppDeployment::check_against_running(std::string a
   co_return Status<DeploymentError>();
 }
 
+Task<Result<std::string, DeploymentError>> AppDeployment::secret_value(std::string app, NewSecret secret) {
+  const std::string parameter = secret_parameter(parts_.settings.cluster, app, secret.parameter);
+  Result<std::optional<SecretValue>> read = co_await read_secret(parts_.client, parameter, secret.version);
+  if (!read.ok()) co_return Failure{retryable(read.error().message)};
+  if (!*read || (*read)->version != secret.version)
+    co_return Failure{DeploymentError{"this version's value of the secret " + secret.parameter + " was removed"}};
+  co_return std::move((*read)->value);
+}
+
+Task<Status<DeploymentError>> AppDeployment::fill_in_variables(std::string app, Rendering& rendering) {
+  std::map<std::string, std::string> values;
+  for (const NewSecret& each : rendering.secrets) {
+    if (std::ranges::count(rendering.variables, each.name, &SecretVariable::secret) == 0) continue;
+    Result<std::string, DeploymentError> value = co_await secret_value(app, each);
+    if (!value.ok()) co_return Failure{value.error()};
+    values[each.name] = std::move(*value);
+  }
+  if (!values.empty()) rendering.compose = with_secret_variables(rendering, values);
+  co_return Status<DeploymentError>();
+}
+
 Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std::vector<NewSecret> secrets) {
   std::string path = stack_path("/secrets", app);
   const DockerEngine::Response existing = co_await parts_.docker.get(path);
@@ -215,12 +237,9 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
   for (const Json& each : *existing) names.insert(text_at(object_at(each, "Spec"), "Name"));
   for (const NewSecret& each : secrets) {
     if (names.contains(each.name)) continue;
-    const std::string parameter = secret_parameter(parts_.settings.cluster, app, each.parameter);
-    const Result<std::optional<SecretValue>> secret = co_await read_secret(parts_.client, parameter, each.version);
-    if (!secret.ok()) co_return Failure{retryable(secret.error().message)};
-    if (!*secret || (*secret)->version != each.version)
-      co_return Failure{DeploymentError{"this version's value of the secret " + each.parameter + " was removed"}};
-    Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode((*secret)->value)}};
+    const Result<std::string, DeploymentError> value = co_await secret_value(app, each);
+    if (!value.ok()) co_return Failure{value.error()};
+    Json body{{"Name", each.name}, {"Labels", {{kStackLabel, app}}}, {"Data", base64_encode(*value)}};
     if (!each.template_driver.empty()) body["Templating"] = Json{{"Name", each.template_driver}};
     path = "/secrets/create";
     const DockerEngine::Response created = co_await parts_.docker.post(path, std::move(body));
@@ -368,6 +387,7 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, const Loade
     const Status<AppProblem> admitted = admit_rendering(app, *loaded.listing, rendering);
     if (!admitted.ok()) co_return Failure{permanent(admitted.error())};
   }
+  CO_TRY(co_await fill_in_variables(app, rendering));
   CO_TRY(co_await create_secrets(app, rendering.secrets));
   CO_TRY(co_await free_volumes(app, loaded.composition, rendering.services));
   co_return co_await deploy_stack(app, std::move(rendering), loaded.logins, service_names(loaded.composition));
@@ -408,11 +428,32 @@ ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& 
     const auto addition = all.find(service.name);
     if (addition == all.end() || service.app != app) continue;
     if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
-    if (restarts_for_login(service, docker.tasks) && !held_spec(docker, parts_.volumes, service) &&
-        lock_of(service) == addition->second.lock)
+    if (addition->second.labels.contains(kLockLabel) && restarts_for_login(service, docker.tasks) &&
+        !held_spec(docker, parts_.volumes, service) && lock_of(service) == addition->second.lock)
       addition->second.spared = label_text(service.labels, kFingerprintLabel);
   }
   return all;
+}
+
+// An automatic rollback has no waves: one service that does not recover must not keep the others on the bad version.
+Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string& app, const Loaded& loaded,
+                                                              const SecretVersions& secrets, AppRecord& record) const {
+  const Composition& whole = loaded.composition;
+  record.migrations = migrations_of(whole);
+  if (record.migrations.empty()) record.stage = AppStage::kWhole;
+  const Composition stage = record.stage == AppStage::kWhole ? whole : only_for_migrations(whole);
+  const AppTarget& target = record.target;
+  ServiceAdditions added = additions(app, loaded, target.scales);
+  const std::vector<std::string> submitted = record.is_wave ? record.services : std::vector<std::string>();
+  for (const std::string& name : submitted) added[name].spared = record.fingerprints[name];
+  Rendering rendering = TRY(render(app, target.version, stage, target.scales, secrets, added));
+  std::set<std::string> wave;
+  if (record.phase == AppPhase::kDeploying)
+    wave = next_wave(stage, changing_services(record, rendering, parts_.observed.services(app)));
+  record.is_wave = !wave.empty();
+  if (!record.is_wave) return rendering;
+  wave.insert(submitted.begin(), submitted.end());
+  return render(app, target.version, with_services(stage, wave), target.scales, secrets, added);
 }
 
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record) {
@@ -454,11 +495,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!placed.ok())
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
-  const Scales& scales = record.target.scales;
-  record.migrations = migrations_of(composition);
-  if (record.migrations.empty()) record.stage = AppStage::kWhole;
-  const Composition part = record.stage == AppStage::kWhole ? composition : only_for_migrations(composition);
-  Result<Rendering, AppProblem> rendering = render(app, name, part, scales, secrets, additions(app, *loaded, scales));
+  Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, secrets, record);
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   note_rendering(record, *rendering);
   done = co_await submit(app, *loaded, std::move(*rendering));

@@ -46,8 +46,8 @@ class AppDeployment {
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
   // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
   Task<Status<>> keep_running_images(std::string app, std::string version);
-  // Deploys the record's target, or in the first stage the part that its migrations need. Returns the record, updated
-  // with the rendering. The services of other versions stay, unless a new service needs their port or volume.
+  // Deploys the record's target, or the part that its migrations or its other services wait for. Returns the record,
+  // updated with the rendering. The services of other versions stay, unless a new service needs their port or volume.
   Task<Result<AppRecord, DeploymentError>> deploy(std::string app, DesiredApp desired, AppRecord record);
 
  private:
@@ -64,6 +64,11 @@ class AppDeployment {
   Status<DeploymentError> check_hosts(const std::string& app, const Composition& composition) const;
   Task<Status<DeploymentError>> add_listing(std::string app, Loaded& loaded, AppRecord& record);
   Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
+  // Sets the record's migrations, stage and wave.
+  Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
+                                                 const SecretVersions& secrets, AppRecord& record) const;
+  Task<Result<std::string, DeploymentError>> secret_value(std::string app, NewSecret secret);
+  Task<Status<DeploymentError>> fill_in_variables(std::string app, Rendering& rendering);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
   Task<Status<DeploymentError>> free_volumes(std::string app, Composition next, std::vector<std::string> starting);
   // Makes every change in Docker that a deploy has, and none unless the rendering is admitted.

@@ -6,6 +6,9 @@
 
 #include "base/json_fields.h"
 #include "compose/cron.h"
+#include "compose/interpolation.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
 #include "node/apps/deploy/api_settings.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/docker/labels.h"
@@ -21,17 +24,6 @@ constexpr size_t kMaxDockerNameLength = 64;  // of a config or secret in Docker
 std::string name_in_docker(const std::string& app, const std::string& key, const std::string& content) {
   const std::string hash = short_hash(content);
   return fmt::format("{}_{}_{}", app, key.substr(0, kMaxDockerNameLength - app.size() - hash.size() - 2), hash);
-}
-
-// Escapes every $, because Docker would substitute variables a second time.
-void escape(Json& value) {
-  if (value.is_string()) {
-    std::string text;
-    for (const char c : value.get<std::string>()) text.append(c == '$' ? 2 : 1, c);
-    value = std::move(text);
-  } else if (value.is_structured()) {
-    for (Json& each : value) escape(each);
-  }
 }
 
 // Returns the oldest Compose format that supports the services. An engine rejects formats newer than its own.
@@ -105,6 +97,17 @@ std::string fingerprint(const Json& document, const std::string& name, Json serv
   return short_hash(json_text(service) + json_text(files));
 }
 
+std::vector<SecretVariable> take_secret_variables(Json& document) {
+  std::vector<SecretVariable> variables;
+  for (auto& [name, service] : document["services"].items()) {
+    for (const Json& each : compose::take_member(service, compose::kSecretVariablesKey)) {
+      const Json& secret = document.at("secrets").at(text_at(each, "source"));
+      variables.push_back({name, text_at(each, "variable"), text_at(secret, "name")});
+    }
+  }
+  return variables;
+}
+
 Rendering rendered(const std::string& app, const std::string& version, Composition composition, const Scales& scales,
                    const SecretVersions& secret_versions, const ServiceAdditions& additions) {
   Rendering rendering;
@@ -138,13 +141,15 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   for (const auto& [name, service] : as_written.items())
     rendering.fingerprints[name] = fingerprint(document, name, service);
   document["version"] = format_of(services);
-  escape(document);
+  rendering.variables = take_secret_variables(document);
+  compose::escape_dollars(document);  // Docker would substitute variables a second time
   label(services, kVersionLabel, version);
   rendering.deploy = short_hash(json_text(document));
   label(services, kDeployLabel, rendering.deploy);
   for (const auto& [name, addition] : additions) {
-    if (!services.contains(name) || !addition.labels.contains(kLockLabel)) continue;
-    services[name]["deploy"]["labels"][kFingerprintLabel] = rendering.fingerprints.at(name);
+    if (!services.contains(name)) continue;
+    if (addition.labels.contains(kLockLabel))
+      services[name]["deploy"]["labels"][kFingerprintLabel] = rendering.fingerprints.at(name);
     if (addition.spared != rendering.fingerprints.at(name)) continue;
     rendering.spared[name] = {{kVersionLabel, version}, {kDeployLabel, rendering.deploy}};
     services.erase(name);
@@ -158,6 +163,21 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
 bool is_idle(const Json& service) {
   const Json& labels = object_at(object_at(service, "deploy"), "labels");
   return labels.contains(compose::kMigrationLabel) || labels.contains(compose::kScheduleLabel);
+}
+
+std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values) {
+  Json document = checked_json(rendering.compose);
+  for (const SecretVariable& each : rendering.variables) {
+    if (!document["services"].contains(each.service)) continue;  // it is spared
+    std::string text = values.at(each.secret);
+    text.erase(text.find_last_not_of("\r\n") + 1);  // as the shell does with $(cat FILE)
+    Json value = compose::escape_templates(std::move(text));
+    compose::escape_dollars(value);
+    Json& environment = document["services"][each.service]["environment"];
+    if (!environment.is_object()) environment = Json::object();
+    environment[each.name] = std::move(value);
+  }
+  return json_text(document, 2) + "\n";
 }
 
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,

@@ -20,6 +20,13 @@ struct NewSecret {
   std::string template_driver;
 };
 
+// A variable whose value is a secret.
+struct SecretVariable {
+  std::string service;
+  std::string name;
+  std::string secret;  // its name in Docker
+};
+
 // What the swarm leader adds to a service of the Compose file.
 struct ServiceAddition {
   std::string image;  // with its digest; empty keeps the file's
@@ -40,6 +47,7 @@ struct Rendering {
   std::map<std::string, nlohmann::json> spared;        // the labels that each service outside of `compose` must get
   // By service. Each changes with what the user has set for the service: its file, image, scale, configs or secrets.
   std::map<std::string, std::string> fingerprints;
+  std::vector<SecretVariable> variables;  // `compose` lacks them, so that no id or error depends on their values
 };
 
 // Returns whether a Compose service is a migration or a scheduled service.
@@ -48,5 +56,8 @@ bool is_idle(const nlohmann::json& service);
 Result<Rendering, AppProblem> render(const std::string& app, const std::string& version, Composition composition,
                                      const Scales& scales, const SecretVersions& secret_versions,
                                      const ServiceAdditions& additions = {});
+
+// Returns Rendering::compose with the secret variables. `values` are by the secrets' names in Docker.
+std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values);
 
 }  // namespace terrace::node

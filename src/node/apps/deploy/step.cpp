@@ -22,6 +22,7 @@ AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) 
   record.phase = phase;
   record.since = now;
   record.deploy.clear();
+  record.is_wave = false;
   return {AppMove::kDeploy, std::move(record)};
 }
 
@@ -148,6 +149,11 @@ AppStep watch(const AppView& view) {
                               looping->failed_task);
   if (!waiting.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now, task);
+  if (record.is_wave) {
+    AppStep step = deploy(record, record.target, record.phase, view.now);
+    step.next.is_wave = true;  // its services need not be submitted again
+    return step;
+  }
   if (record.stage == AppStage::kDependencies) {
     AppRecord next = record;
     next.stage = AppStage::kMigrations;
@@ -226,18 +232,20 @@ AppStep retry(AppRecord record, int64_t now) {
 
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task) {
   AppRecord failed = record;
-  const bool is_partial = std::exchange(failed.stage, AppStage::kWhole) != AppStage::kWhole;
+  const bool is_partial = record.is_partial();
+  const SecretVersions replaced = replaced_secrets(record);
+  failed.stage = AppStage::kWhole;
+  failed.is_wave = false;
   if (is_partial) failed.deploy.clear();
   if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
     failed.why = why;
     failed.failed_task = task;
-    if (!record.good.version.empty() && (record.good != record.target || is_partial))
+    if (!record.good.version.empty() && (record.good != record.target || (is_partial && replaced.empty())))
       return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
   } else {
     failed.why += "; the rollback also failed: " + why;
   }
-  const SecretVersions replaced = replaced_secrets(record);
   if (replaced.empty()) return set_record_phase(std::move(failed), AppPhase::kFailed, now);
   for (const auto& [key, version] : replaced) failed.kept_secrets[key] = version;
   failed.why += fmt::format(" (with the new value of the secret {})", fmt::join(std::views::keys(replaced), ", "));
@@ -253,8 +261,24 @@ void follow_secrets(AppRecord& record, SecretVersions current, const std::string
   record.secrets = std::move(current);
 }
 
+std::set<std::string> changing_services(const AppRecord& record, const Rendering& rendering,
+                                        const std::vector<ServiceView>& services) {
+  std::set<std::string> changing;
+  for (const auto& [name, fingerprint] : rendering.fingerprints) {
+    const auto known = record.fingerprints.find(name);
+    const auto service = std::ranges::find(services, name, &ServiceView::name);
+    if (known == record.fingerprints.end() || known->second != fingerprint || service == services.end() ||
+        (!runs(*service) && !record.excused.contains(name)))
+      changing.insert(name);
+  }
+  if (record.is_wave) {
+    for (const std::string& name : record.services) changing.erase(name);
+  }
+  return changing;
+}
+
 void note_rendering(AppRecord& record, const Rendering& rendering) {
-  const bool is_whole = record.stage == AppStage::kWhole;
+  const bool is_whole = !record.is_partial();
   bool changes = false;
   for (const auto& [name, fingerprint] : rendering.fingerprints) {
     if (std::exchange(record.fingerprints[name], fingerprint) == fingerprint) continue;
@@ -279,6 +303,7 @@ AppStep next_step(const AppView& view) {
     record.request = desired.request;
     record.phase = AppPhase::kRemoving;
     record.stage = AppStage::kWhole;
+    record.is_wave = false;
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
   if (view.record && view.record->stage == AppStage::kMigrations) return watch_migrations(view);

@@ -49,6 +49,10 @@ AppStep next_step(const AppView& view);
 // values of secrets, or else the phase kFailed. `task` is the one that has failed, if there is one.
 AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task = "");
 
+// Returns the services that a rendering would change or start, or that are still starting.
+std::set<std::string> changing_services(const AppRecord& record, const Rendering& rendering,
+                                        const std::vector<ServiceView>& services);
+
 // These two complete a record while its target is submitted. `managed` names a secret that never gets its old value
 // back.
 void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed);

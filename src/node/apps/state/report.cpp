@@ -56,7 +56,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.services = std::move(services);
   // Services of the previous version stay until this one runs.
   const auto is_retiring = [&](const ServiceView& each) { return std::ranges::count(record.services, each.name) == 0; };
-  if (!record.deploy.empty() && record.stage == AppStage::kWhole) std::erase_if(report.services, is_retiring);
+  if (!record.deploy.empty() && !record.is_partial()) std::erase_if(report.services, is_retiring);
   // Until Docker accepts the new version, the services still belong to the previous one.
   const bool is_in_progress = record.phase == AppPhase::kDeploying || record.phase == AppPhase::kRollingBack;
   for (ServiceView& each : report.services) {

@@ -36,6 +36,19 @@ std::set<std::string> allowed_architectures(const Json& service, const std::vect
 
 }  // namespace
 
+std::string registry_name(Architecture architecture) {
+  return architecture == Architecture::kArm64 ? "arm64" : "amd64";
+}
+
+std::set<std::string> worker_architectures(const std::vector<SwarmNode>& nodes) {
+  std::set<std::string> names;
+  for (const SwarmNode& node : nodes) {
+    const std::optional<Architecture> architecture = parse_architecture(node.architecture);
+    if (node.role == "worker" && node.is_up() && architecture) names.insert(registry_name(*architecture));
+  }
+  return names;
+}
+
 Status<AppProblem> check_images_fit(const Composition& composition, const ImageArchitectures& architectures,
                                     const std::vector<SwarmNode>& nodes) {
   for (const auto& [name, service] : object_at(composition.document, "services").items()) {
@@ -44,7 +57,7 @@ Status<AppProblem> check_images_fit(const Composition& composition, const ImageA
     const std::set<std::string> allowed = allowed_architectures(service, nodes);
     const auto fits = [&](const std::string& each) { return image_fits(image->second, each); };
     if (allowed.empty() || std::ranges::any_of(allowed, fits)) continue;
-    const char* needed = parse_architecture(*allowed.begin()) == Architecture::kArm64 ? "arm64" : "amd64";
+    const std::string needed = registry_name(parse_architecture(*allowed.begin()).value_or(Architecture::kAmd64));
     return Failure{AppProblem{
         fmt::format("No node can run the image of {}", name),
         fmt::format("{0} is built for {1}, and the service's nodes are {2}. Build it with --platform linux/{2}.",

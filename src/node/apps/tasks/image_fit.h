@@ -21,6 +21,11 @@ Status<AppProblem> check_images_fit(const Composition& composition, const ImageA
 void avoid_unfit_nodes(Composition& composition, const ImageArchitectures& architectures,
                        const std::vector<SwarmNode>& nodes);
 
+// Returns the registries' name of an architecture: "amd64" or "arm64".
+std::string registry_name(Architecture architecture);
+// Returns those names for the workers that are up.
+std::set<std::string> worker_architectures(const std::vector<SwarmNode>& nodes);
+
 // The services that may run on some nodes, and whose images are not known to fit another architecture.
 struct UnfitServices {
   std::vector<std::string> unfit;

@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
+#include "node/apps/versions/waves.h"
 
 namespace terrace::node {
 
@@ -35,10 +36,7 @@ Composition only_for_migrations(Composition composition) {
     for (const std::string& other : split(text_at(labels_of(composition, name), compose::kNeedsLabel), ','))
       needed.insert(other);
   }
-  nlohmann::json& services = composition.document["services"];
-  for (auto each = services.begin(); each != services.end();)
-    each = needed.contains(each.key()) ? std::next(each) : services.erase(each);
-  return composition;
+  return with_services(std::move(composition), needed);
 }
 
 }  // namespace terrace::node

@@ -6,6 +6,8 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/try.h"
+#include "compose/interpolation.h"
 #include "compose/stack.h"
 #include "compose/yaml.h"
 
@@ -13,22 +15,11 @@ namespace terrace::node {
 
 namespace {
 
-// The swarm leader substitutes variables in a stored version.
-void double_dollars(nlohmann::json& value) {
-  if (value.is_string()) {
-    std::string text;
-    for (const char c : value.get_ref<const std::string&>()) text.append(c == '$' ? 2 : 1, c);
-    value = std::move(text);
-  } else if (value.is_structured()) {
-    for (nlohmann::json& each : value) double_dollars(each);
-  }
-}
-
 AppPackage package_of(const std::string& app, const FileReader& read, const Variables& variables,
-                      const std::string& file) {
+                      const compose::ProjectOptions& options) {
   compose::Budget budget;
-  compose::Project project = compose::read_project(app, read, variables, file, budget);
-  compose::translate_to_stack(project, budget);
+  compose::Project project = compose::read_project(app, read, variables, options, budget);
+  compose::translate_to_stack(project, read, options, budget);
   AppPackage package;
   for (auto& [key, text] : project.configs) {
     const std::string path = "configs/" + short_hash(text);
@@ -39,7 +30,7 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
     // Older agents skip a service with profiles. They would run it without pause.
     if (compose::is_scheduled(service)) service["profiles"].push_back("scheduled");
   }
-  double_dollars(project.document);
+  compose::escape_dollars(project.document);  // the swarm leader substitutes variables in a stored version
   const std::string& stack = package.files["compose.yaml"] = json_text(project.document) + "\n";
   if (stack.size() > compose::kMaxYamlBytes)
     throw AppProblem{"The application is too large",
@@ -52,6 +43,9 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
   package.secrets = std::move(project.secrets);
   package.sources = std::move(project.sources);
   package.warnings = std::move(project.warnings);
+  package.harmless = std::move(project.harmless);
+  package.translations = std::move(project.translations);
+  package.builds = std::move(project.builds);
   return package;
 }
 
@@ -79,17 +73,28 @@ std::string secret_value(const std::string& key, const compose::SecretSource& se
 }  // namespace
 
 Result<AppPackage, AppProblem> package_application(const std::string& app, const FileReader& read,
-                                                   const Variables& variables, const std::string& file) {
+                                                   const Variables& variables, const compose::ProjectOptions& options) {
   const Status<AppProblem> name = check_app_name(app);
   if (!name.ok()) return Failure{name.error()};
   try {
-    return package_of(app, read, variables, file);
+    return package_of(app, read, variables, options);
   } catch (const AppProblem& problem) {
-    return Failure{AppProblem{to_utf8(problem.summary), to_utf8(problem.detail)}};
+    AppProblem readable{to_utf8(problem.summary), to_utf8(problem.detail)};
+    for (const auto& each : problem.more) readable.more.push_back({to_utf8(each.summary), to_utf8(each.detail)});
+    return Failure{std::move(readable)};
   } catch (const nlohmann::json::exception& error) {
     return Failure{
         AppProblem{fmt::format("The Compose file of {} can't be read", app), std::string(error.what()) + "."}};
   }
+}
+
+Status<AppProblem> set_images(const std::string& app, AppPackage& package, const PinnedImages& images) {
+  std::string& stack = package.files["compose.yaml"];
+  nlohmann::json document = checked_json(stack);
+  for (const auto& [service, image] : images) document["services"][service]["image"] = image;
+  stack = json_text(document) + "\n";
+  package.composition = TRY(read_composition(app, package.files, {}));
+  return {};
 }
 
 Result<std::map<std::string, std::string>, AppProblem> read_secret_values(const AppPackage& package,
@@ -99,7 +104,10 @@ Result<std::map<std::string, std::string>, AppProblem> read_secret_values(const 
     std::set<std::string> in_clear;  // hashes
     for (const auto& [path, text] : package.files) in_clear.insert(short_hash(text));
     for (const std::string& path : package.sources) in_clear.insert(short_hash(read(path).value_or("")));
-    for (const auto& [key, secret] : package.secrets) values[key] = secret_value(key, secret, in_clear, read);
+    compose::Problems problems;
+    for (const auto& each : package.secrets)
+      problems.attempt([&] { values[each.first] = secret_value(each.first, each.second, in_clear, read); });
+    problems.throw_if_any();
   } catch (const AppProblem& problem) {
     return Failure{problem};
   }

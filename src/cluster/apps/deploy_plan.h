@@ -1,0 +1,44 @@
+// Works out what a deploy would do, and checks it against the cluster. It only reads.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "cluster/apps/apps.h"
+#include "cluster/apps/folder.h"
+
+namespace terrace::cluster {
+
+struct DeployedVersion {
+  node::StoredVersion stored;
+  node::Composition composition;
+};
+
+struct DeployPlan {
+  LocalApp app;
+  std::string folder;
+  ProjectOrigin origin;
+  DesiredApp desired;
+  AppsReport report;
+  std::string running_name;  // empty if the application is not deployed
+  std::optional<DeployedVersion> running;
+  std::set<std::string> builds;                             // the services whose images are built
+  std::map<std::string, node::SecretValue> stored_secrets;  // the current values in SSM, by key
+  std::set<std::string> changed_secrets;
+  bool awaits_database = false;
+  bool unlists = false;
+  std::string commit;  // as in Origin
+};
+
+// Reads the project, and what the cluster has of it.
+Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder);
+// Reads the latter again, after a build.
+Status<> refresh_deploy(Apps& apps, DeployPlan& plan);
+// Makes every check. A second call repeats no warning.
+Status<> check_deploy(Apps& apps, DeployPlan& plan);
+
+// Fails if the repository manages the application.
+Status<> may_deploy(const std::string& app, const DesiredApp& desired);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,134 @@
+#include "cluster/apps/image_builds.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_fields.h"
+#include "cluster/apps/secrets.h"
+#include "compose/syntax.h"
+#include "node/apps/registry/built_tags.h"
+#include "node/apps/registry/ecr_login.h"
+#include "node/apps/tasks/image_fit.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+using Json = nlohmann::json;
+
+// Returns the image that terrace has built for the running version, or an empty string.
+std::string built_image(const Apps& apps, const DeployPlan& plan, const std::string& service) {
+  const ListedApp* listed = apps.listed(plan.app.name);
+  if (listed == nullptr || !plan.running) return {};
+  const Json& services = object_at(plan.running->composition.document, "services");
+  const std::string image = text_at(object_at(services, service.c_str()), "image");
+  return image.starts_with(listed->repository + "@") ? image : "";
+}
+
+// Returns whether the cluster has pulled an image of that repository for the running version.
+bool has_pulled(const DeployPlan& plan, const std::string& image) {
+  return plan.running &&
+         std::ranges::any_of(plan.running->stored.version.images.value_or(PinnedImages()), [&](const auto& each) {
+           return compose::repository_of(each.second) == compose::repository_of(image);
+         });
+}
+
+Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, const std::string& service) {
+  const std::string& image = plan.app.package.builds.services.at(service).image;
+  const ListedApp* listed = apps.listed(plan.app.name);
+  if ((listed != nullptr && listed->is_in_cluster_registry(image)) || has_pulled(plan, image)) return true;
+  const Buildx::Presence presence = TRY(buildx.look_up(image));
+  // A registry that denies the operator may let the cluster in.
+  if (presence == Buildx::Presence::kDenied) return has_login(apps, image, listed == nullptr);
+  if (presence != Buildx::Presence::kUnknown) return presence == Buildx::Presence::kPresent;
+  if (!built_image(apps, plan, service).empty()) return false;
+  apps.reporter.caution(fmt::format("docker buildx can't tell whether {} can be pulled.", image));
+  return true;
+}
+
+Status<> require_repository(const Apps& apps, const std::string& app) {
+  if (apps.listed(app) != nullptr) return {};
+  if (!apps.settings())
+    return refuse("These credentials can't build images",
+                  "They may not read the cluster's settings. Use an operator's, or a deploy role.");
+  return refuse(fmt::format("{} has no repository for its images", app),
+                fmt::format("Add this entry to applications in cluster.tfvars, and run \"terrace up applications\":\n\n"
+                            "  applications = {{\n    {} = {{}}\n  }}",
+                            app));
+}
+
+// Older agents don't report the architectures. The workers' instance types also tell them.
+Result<std::set<std::string>> worker_platforms(const Apps& apps) {
+  const AppsReport report = TRY(apps.report());
+  std::set<std::string> names = apps.is_recent(report) ? report.architectures : std::set<std::string>();
+  if (names.empty()) {
+    Json params{{"AutoScalingGroupNames", Json::array({apps.cluster.values.name + "-worker"})}};
+    const Json found =
+        TRY(apps.run("Reading the workers' architecture",
+                     apps.cluster.aws().client().call("autoscaling", "DescribeAutoScalingGroups", std::move(params))));
+    for (const Json& group : list_at(found, "AutoScalingGroups")) {
+      for (const Json& instance : list_at(group, "Instances")) {
+        const std::string type = text_at(instance, "InstanceType");
+        if (!type.empty()) names.insert(node::registry_name(architecture_of_type(type)));
+      }
+    }
+  }
+  if (names.empty())
+    return refuse("The cluster has no worker to build for", "Run \"terrace up worker\", or add -platform=linux/amd64.");
+  std::set<std::string> platforms;
+  for (const std::string& name : names) platforms.insert("linux/" + name);
+  return platforms;
+}
+
+Status<> use_images(LocalApp& app, const PinnedImages& images) {
+  TRY(checked(node::set_images(app.name, app.package, images)));
+  app.version = version_of(app.package.files);
+  return {};
+}
+
+}  // namespace
+
+Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan) {
+  std::map<std::string, bool> is_pulled;  // by image
+  for (const auto& [service, build] : plan.app.package.builds.services) {
+    if (!options.builds_all && !build.image.empty() && !is_pulled.contains(build.image))
+      is_pulled[build.image] = TRY(can_pull(apps, buildx, plan, service));
+    if (is_pulled[build.image]) {
+      apps.reporter.note(fmt::format("{} runs {} as it was pushed. To build it, add -build.", service, build.image));
+      continue;
+    }
+    if (build.problem) return refused(*build.problem);
+    plan.builds.insert(service);
+  }
+  if (plan.builds.empty()) return {};
+  TRY(require_repository(apps, plan.app.name));
+  PinnedImages images;
+  for (const std::string& service : plan.builds) {
+    const std::string built = built_image(apps, plan, service);
+    images[service] = built.empty() ? apps.listed(plan.app.name)->repository : built;
+  }
+  return use_images(plan.app, images);
+}
+
+Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan) {
+  const std::string& repository = apps.listed(plan.app.name)->repository;
+  Bake bake{
+      plan.app.name, plan.folder, plan.app.package.builds, {}, options.platforms, node::registry_of(repository), ""};
+  if (bake.platforms.empty()) bake.platforms = TRY(worker_platforms(apps));
+  bake.credentials =
+      TRY(apps.run("Logging in to the registry", node::read_ecr_login(apps.cluster.aws().client()))).credentials;
+  std::map<Json, std::string> builders;  // the first service with each definition
+  for (const std::string& service : plan.builds) {
+    if (builders.emplace(bake.builds.services.at(service).definition, service).second)
+      bake.targets[service] = {repository + ":" + node::built_tag(apps.cluster.aws_time(), service),
+                               built_image(apps, plan, service)};
+  }
+  apps.reporter.note(fmt::format("Building {} for {}", fmt::join(plan.builds, ", "), fmt::join(bake.platforms, ", ")));
+  const std::map<std::string, std::string> digests = TRY(buildx.bake(bake));
+  PinnedImages images;
+  for (const std::string& service : plan.builds)
+    images[service] = repository + "@" + digests.at(builders.at(bake.builds.services.at(service).definition));
+  return use_images(plan.app, images);
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,23 @@
+// Decides which services of a deploy are built, builds them, and puts their digests into the version.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "cluster/apps/buildx.h"
+#include "cluster/apps/deploy_plan.h"
+
+namespace terrace::cluster {
+
+struct BuildOptions {
+  bool builds_all = false;          // also the services whose image can be pulled
+  std::set<std::string> platforms;  // empty for those of the workers
+};
+
+// Sets DeployPlan::builds. Until they are built, those services have the image that they run now.
+Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan);
+
+// Changes nothing but the application's repository.
+Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan);
+
+}  // namespace terrace::cluster

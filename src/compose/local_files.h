@@ -1,0 +1,35 @@
+// What the translation of a project needs to know of the machine that deploys it, besides the content of files.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace terrace::compose {
+
+inline constexpr size_t kMaxShippedFiles = 500;  // of an application; each is a config and a mount in Docker
+
+struct LocalFile {
+  std::string name;  // below the path that was looked at; empty for that path itself
+  uint32_t mode = 0;
+};
+
+struct LocalPath {
+  enum class Kind : uint8_t { kMissing, kFile, kFolder };
+  Kind kind = Kind::kMissing;
+  std::vector<LocalFile> files = {};      // that git does not ignore; at most one more than kMaxShippedFiles
+  std::vector<std::string> ignored = {};  // files, and folders that have only such files
+};
+
+// Paths are relative to the application's folder.
+class LocalFiles {
+ public:
+  virtual ~LocalFiles() = default;
+  virtual LocalPath::Kind kind_of(const std::string& path) = 0;
+  // Throws AppProblem if the path, or a link below it, leads out of the project, or if it can't tell what git ignores.
+  virtual LocalPath look_at(const std::string& path) = 0;
+  // Returns whether the user has asked for the path to be uploaded. Git's rules then do not apply to it.
+  virtual bool is_requested(const std::string& path) const = 0;
+};
+
+}  // namespace terrace::compose

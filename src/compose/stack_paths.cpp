@@ -1,0 +1,253 @@
+// Translates the mounts of the project's own paths. Files are shipped as configs, and a folder for data becomes a
+// volume.
+#include <algorithm>
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/encoding.h"
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/merge.h"
+#include "compose/stack.h"
+#include "compose/syntax.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+using Kind = LocalPath::Kind;
+
+constexpr const char* kEmptyTemplate = "{{/* an empty file */}}";  // Docker rejects an empty config
+constexpr uint32_t kReadableByAll = 0004;
+
+std::string last_name(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+bool is_placeholder(const LocalFile& file) {
+  static const RE2 kName(R"((?i)\.(git-?keep|gitignore|keep|keepme|empty|placeholder|ds_store)|readme(\.(md|txt))?)");
+  return RE2::FullMatch(last_name(file.name), kName);
+}
+
+// Folders have such names as conf.d, .cache and pg-17.2.
+bool looks_like_file(const std::string& path) {
+  static const RE2 kName(R"(.+\.(?:[a-zA-Z][a-zA-Z0-9]+)|\.env.*|\.ht\w+|\.\w+rc|[A-Z]\w*file)");
+  return RE2::FullMatch(last_name(path), kName);
+}
+
+bool has_private_key(const std::string& text) {
+  static const RE2 kKey(R"(-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----(?s:.){0,200}[A-Za-z0-9+/]{40})", RE2::Latin1);
+  return RE2::PartialMatch(text, kKey);
+}
+
+bool is_below(const std::string& path, const std::string& folder) {
+  return path.starts_with(folder + "/");
+}
+
+// Returns whether the folder is `path`, or has it. Both start at the application's folder.
+bool has_path(const std::string& folder, const std::string& path) {
+  static const RE2 kUpwards(R"(\.|\.\.(/\.\.)*)");
+  return folder == path || is_below(path, folder) || (RE2::FullMatch(folder, kUpwards) && !is_below(path, ".."));
+}
+
+class PathTranslator {
+ public:
+  PathTranslator(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget)
+      : project_(project), read_(read), local_(*options.local), known_volumes_(options.volumes), budget_(budget) {}
+
+  void translate(const std::string& name, Json& service) {
+    name_ = name;
+    targets_.clear();
+    for (const char* part : {"volumes", "configs", "secrets"}) {
+      for (const Json& each : list_at(service, part)) targets_.insert(clean_path(text_at(each, "target")));
+    }
+    for (const Json& each : list_at(service, "tmpfs")) targets_.insert(split(each.get<std::string>() + ":", ':')[0]);
+    for (Json& mount : take_member(service, "volumes")) {
+      if (mounts_project_path(mount) && text_at(mount, "target").starts_with('/')) {
+        project_.problems.attempt([&] { translate_mount(mount, service); });
+      } else {
+        service["volumes"].push_back(std::move(mount));
+      }
+    }
+  }
+
+  void warn_of_nested_volumes() {
+    for (const std::string& path : volumes_) {
+      for (std::string outer = directory_of(path); outer != "." && outer != "/"; outer = directory_of(outer)) {
+        if (volumes_.contains(outer))
+          warn(fmt::format("{0} and {1} become separate volumes, so the volume of {1} lacks the files of {0}.",
+                           shown_path(path), shown_path(outer)));
+      }
+    }
+  }
+
+ private:
+  void warn(const std::string& sentence) {
+    if (warned_.insert(sentence).second) project_.warnings.push_back(to_utf8(sentence));
+  }
+  void note(const Json& mount, const std::string& outcome) {
+    project_.translations.push_back(to_utf8(
+        fmt::format("{}: {}:{} {}", name_, shown_path(text_at(mount, "source")), text_at(mount, "target"), outcome)));
+  }
+  [[noreturn]] void refuse(const std::string& path, const std::string& fault, std::string fix) const {
+    throw AppProblem{fmt::format("{} mounts {}, which {}", name_, shown_path(path), fault), std::move(fix)};
+  }
+
+  // From the Compose file's folder, so that the key is the same wherever the command runs.
+  std::string key_of(const std::string& path) const {
+    const std::string relative = std::filesystem::path(path).lexically_relative(project_.directory).string();
+    const std::string key = key_from(relative.empty() ? path : relative);
+    return key.substr(key.find_first_not_of('-'));
+  }
+
+  bool is_source_tree(const std::string& path) const {
+    return has_path(path, project_.directory) || std::ranges::any_of(project_.builds.services, [&](const auto& each) {
+             return path == text_at(each.second.definition, "context");
+           });
+  }
+
+  const LocalPath& look_at(const std::string& path) {
+    const auto known = seen_.find(path);
+    return known != seen_.end() ? known->second : seen_.emplace(path, local_.look_at(path)).first->second;
+  }
+
+  void translate_mount(const Json& mount, Json& service) {
+    const std::string path = text_at(mount, "source");
+    if (known_volumes_.contains(key_of(path)) && !local_.is_requested(path)) return keep_volume(mount, service);
+    if (is_source_tree(path))
+      refuse(path, "is a whole source tree",
+             "Copy the source into the image with \"build\", and move this mount to a Compose file that is only for "
+             "development.");
+    const LocalPath& found = look_at(path);
+    if (found.kind == Kind::kMissing) check_missing(mount);
+    if (found.kind == Kind::kFile && found.files.empty())
+      refuse(path, "git ignores",
+             fmt::format("If the file has passwords or keys, make it a secret. Otherwise add -upload={}.",
+                         shown_path(path)));
+    if (found.kind == Kind::kFile || !std::ranges::all_of(found.files, is_placeholder))
+      return ship(mount, found, service);
+    if (!found.ignored.empty())
+      warn(fmt::format("The files in {} are not uploaded, because git ignores them. A new volume starts without them.",
+                       shown_path(path)));
+    mount_volume(mount, service);
+  }
+
+  void check_missing(const Json& mount) const {
+    const std::string path = text_at(mount, "source");
+    if (looks_like_file(path) || looks_like_file(clean_path(text_at(mount, "target"))) ||
+        !object_at(mount, "bind").value("create_host_path", true))
+      refuse(path, "does not exist", "Create the file. If it is meant as a folder for data, create the empty folder.");
+  }
+
+  void keep_volume(const Json& mount, Json& service) {
+    const std::string path = text_at(mount, "source");
+    bool has_files = false;
+    Problems unimportant;  // nothing is uploaded either way
+    unimportant.attempt([&] { has_files = !std::ranges::all_of(look_at(path).files, is_placeholder); });
+    if (has_files)
+      warn(
+          fmt::format("{0} stays a volume, and its files are not uploaded. To ship them in place of the volume, add "
+                      "-upload={0}.",
+                      shown_path(path)));
+    mount_volume(mount, service);
+  }
+
+  void mount_volume(const Json& mount, Json& service) {
+    const std::string path = text_at(mount, "source"), key = key_of(path);
+    project_.document["volumes"].emplace(key, Json::object());
+    Json volume{{"type", "volume"}, {"source", key}, {"target", text_at(mount, "target")}};
+    if (flag_at(mount, "read_only")) volume["read_only"] = true;
+    service["volumes"].push_back(std::move(volume));
+    volumes_.insert(path);
+    note(mount, fmt::format("is the volume {}_{}", project_.name, key));
+  }
+
+  // Returns whether another mount of the service hides a file of the folder at `target`.
+  bool is_hidden(std::string file, const std::string& target) const {
+    for (; file.size() > target.size(); file = directory_of(file)) {
+      if (targets_.contains(file)) return true;
+    }
+    return false;
+  }
+
+  // A folder lies on a read-only tmpfs. That hides the image's files, as a bind mount does, and makes a new file fail,
+  // which would otherwise be lost with its task.
+  void ship(const Json& mount, const LocalPath& found, Json& service) {
+    const std::string path = text_at(mount, "source"), target = clean_path(text_at(mount, "target"));
+    if (found.files.size() > kMaxShippedFiles) refuse_size(path);
+    for (const LocalFile& file : found.files) {
+      const std::string place = clean_path(join_path(target, file.name));
+      if (is_hidden(place, target)) continue;
+      const std::string key = add_config(clean_path(join_path(path, file.name)), file.mode);
+      service["configs"].push_back({{"source", key}, {"target", place}, {"mode", file.mode}});
+      budget_.spend_on(service["configs"].back());
+    }
+    if (found.kind == Kind::kFile) return note(mount, "is shipped, read-only");
+    service["volumes"].push_back({{"type", "tmpfs"}, {"target", target}, {"read_only", true}});
+    const size_t count = found.files.size();
+    note(mount, fmt::format("is shipped, read-only: {} {}", count, count == 1 ? "file" : "files"));
+    if (!found.ignored.empty())
+      warn(fmt::format("{} is shipped without {}{}, which git ignores.", shown_path(path), found.ignored[0],
+                       found.ignored.size() == 1 ? "" : fmt::format(" and {} more", found.ignored.size() - 1)));
+  }
+
+  [[noreturn]] void refuse_size(const std::string& path) const {
+    refuse(path, "is too large",
+           fmt::format("An application can ship {} files of up to {} KiB each. Copy more into the image with "
+                       "\"build\". If it is a folder for data, add it to .gitignore, and it becomes a volume.",
+                       kMaxShippedFiles, kMaxConfigBytes / 1024));
+  }
+
+  void check_content(const std::string& path, const std::string& text) const {
+    if (to_utf8(path) != path) refuse(path, "has a name that is not UTF-8", "Rename the file.");
+    if (text.size() > kMaxConfigBytes || shipped_.size() > kMaxShippedFiles) refuse_size(path);
+    const char* as_secret = "Shipped files are not encrypted. Remove the mount, and give the service a secret.";
+    if (has_private_key(text)) refuse(path, "has a private key", as_secret);
+    const auto is_variable = [](const auto& secret) { return secret.second.value.has_value(); };
+    if (std::ranges::any_of(project_.secrets, is_variable) && std::ranges::count(project_.sources, path) > 0)
+      refuse(path, "may have the value of a secret", as_secret);
+  }
+
+  // Returns the config's key.
+  std::string add_config(const std::string& path, uint32_t mode) {
+    std::string key = key_of(path);
+    if (!shipped_.insert(path).second) return key;
+    std::optional<std::string> text = read_(path);
+    if (!text) refuse(path, "has just changed", "Run the command again.");
+    check_content(path, *text);
+    budget_.spend(text->size());
+    if ((mode & kReadableByAll) == 0)
+      warn(fmt::format("Only root can read {} in the container, because it has the mode {:04o}.", shown_path(path),
+                       mode));
+    project_.document["configs"][key] = text->empty() ? Json{{"template_driver", "golang"}} : Json::object();
+    project_.configs[key] = text->empty() ? kEmptyTemplate : std::move(*text);
+    return key;
+  }
+
+  Project& project_;
+  const FileReader& read_;
+  LocalFiles& local_;
+  const std::set<std::string>& known_volumes_;
+  Budget& budget_;
+  std::string name_;               // of the current service
+  std::set<std::string> targets_;  // of its mounts
+  std::map<std::string, LocalPath> seen_;
+  std::set<std::string> shipped_;  // paths, as are the volumes
+  std::set<std::string> volumes_;
+  std::set<std::string> warned_;
+};
+
+}  // namespace
+
+void translate_project_paths(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget) {
+  if (options.local == nullptr) return;
+  PathTranslator translator(project, read, options, budget);
+  for_each_service(project, std::bind_front(&PathTranslator::translate, &translator));
+  translator.warn_of_nested_volumes();
+}
+
+}  // namespace terrace::compose
