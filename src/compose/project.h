@@ -37,11 +37,19 @@ struct Builds {
   Variables secret_variables;                   // the variable of each secret that comes from one, by key
 };
 
+// What an application has had in its cluster.
+struct EarlierMounts {
+  using Place = std::pair<std::string, std::string>;  // a service and a target
+  std::set<std::string> volumes;                      // keys
+  std::map<Place, std::string> volume_at;             // these two are of its last version
+  std::set<Place> files_at;
+};
+
 struct ProjectOptions {
   std::vector<std::string> files = {};      // as with `docker compose -f`
   std::vector<std::string> env_files = {};  // as with --env-file
   LocalFiles* local = nullptr;              // without it, nothing is built and no path of the project is mounted
-  std::set<std::string> volumes = {};       // the keys of those that the application has had
+  EarlierMounts earlier = {};
 };
 
 struct Project {

@@ -59,9 +59,8 @@ constexpr size_t kMaxLabelTextShown = 100;
 void check_label_value(const std::string& owner, const KnownLabel& label, Json& value) {
   const std::string text = value.get<std::string>();
   const auto invalid = [&](const char* fix) {
-    return AppProblem{fmt::format("{} has the invalid {} \"{}\"", owner, label.name.substr(kLabelPrefix.size()),
-                                  text.substr(0, kMaxLabelTextShown)),
-                      fix};
+    return AppProblem{
+        fmt::format("{} has the invalid {} \"{}\"", owner, label.name, text.substr(0, kMaxLabelTextShown)), fix};
   };
   if (label.value == LabelValue::kBoolean) {
     value = ascii_lower(text);

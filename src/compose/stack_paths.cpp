@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/age.h"
 #include "base/encoding.h"
 #include "base/file_system.h"
 #include "base/json_fields.h"
@@ -35,7 +36,8 @@ bool is_placeholder(const LocalFile& file) {
 
 // Folders have such names as conf.d, .cache and pg-17.2.
 bool looks_like_file(const std::string& path) {
-  static const RE2 kName(R"(.+\.(?:[a-zA-Z][a-zA-Z0-9]+)|\.env.*|\.ht\w+|\.\w+rc|[A-Z]\w*file)");
+  static const RE2 kName(R"(.+\.(?:[a-zA-Z][a-zA-Z0-9]+)|\.env.*|\.ht\w+|\.\w+rc|[A-Z]\w*file|)"
+                         "crontab|authorized_keys|known_hosts|hosts|passwd|htpasswd|id_rsa|id_ed25519");
   return RE2::FullMatch(last_name(path), kName);
 }
 
@@ -57,11 +59,14 @@ bool has_path(const std::string& folder, const std::string& path) {
 class PathTranslator {
  public:
   PathTranslator(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget)
-      : project_(project), read_(read), local_(*options.local), known_volumes_(options.volumes), budget_(budget) {}
+      : project_(project), read_(read), local_(*options.local), earlier_(options.earlier), budget_(budget) {
+    find_known_volumes();
+  }
 
   void translate(const std::string& name, Json& service) {
     name_ = name;
     targets_.clear();
+    configs_.clear();
     for (const char* part : {"volumes", "configs", "secrets"}) {
       for (const Json& each : list_at(service, part)) targets_.insert(clean_path(text_at(each, "target")));
     }
@@ -75,8 +80,10 @@ class PathTranslator {
     }
   }
 
-  void warn_of_nested_volumes() {
+  void warn_of_volumes() {
     for (const std::string& path : volumes_) {
+      if (!written_.contains(path) && !known_volumes_.contains(path))
+        warn(fmt::format("{} has no file to ship, and no service may write to it.", shown_path(path)));
       for (std::string outer = directory_of(path); outer != "." && outer != "/"; outer = directory_of(outer)) {
         if (volumes_.contains(outer))
           warn(fmt::format("{0} and {1} become separate volumes, so the volume of {1} lacks the files of {0}.",
@@ -104,6 +111,28 @@ class PathTranslator {
     return key.substr(key.find_first_not_of('-'));
   }
 
+  // A path is known by its key. If it is written in another way now, as after the Compose file has moved, it is known
+  // by the volume that its service had at its target.
+  void find_known_volumes() {
+    static const RE2 kMadeKey(".*-[0-9a-f]{6}");
+    std::set<std::string> taken;
+    std::vector<std::pair<std::string, std::string>> inherited;  // paths and keys
+    for (const auto& [name, service] : project_.document["services"].items()) {
+      for (const Json& mount : list_at(service, "volumes")) {
+        const std::string path = text_at(mount, "source");
+        taken.insert(mounts_project_path(mount) ? key_of(path) : path);
+        if (!mounts_project_path(mount)) continue;
+        if (earlier_.volumes.contains(key_of(path))) known_volumes_[path] = key_of(path);
+        const auto before = earlier_.volume_at.find({name, clean_path(text_at(mount, "target"))});
+        if (before != earlier_.volume_at.end() && RE2::FullMatch(before->second, kMadeKey))
+          inherited.emplace_back(path, before->second);
+      }
+    }
+    for (const auto& [path, key] : inherited) {
+      if (taken.insert(key).second) known_volumes_[path] = key;
+    }
+  }
+
   bool is_source_tree(const std::string& path) const {
     return has_path(path, project_.directory) || std::ranges::any_of(project_.builds.services, [&](const auto& each) {
              return path == text_at(each.second.definition, "context");
@@ -117,7 +146,9 @@ class PathTranslator {
 
   void translate_mount(const Json& mount, Json& service) {
     const std::string path = text_at(mount, "source");
-    if (known_volumes_.contains(key_of(path)) && !local_.is_requested(path)) return keep_volume(mount, service);
+    const bool was_shipped = earlier_.files_at.contains({name_, clean_path(text_at(mount, "target"))});
+    const bool is_requested = local_.is_requested(path);
+    if (known_volumes_.contains(path) && !is_requested && !was_shipped) return keep_volume(mount, service);
     if (is_source_tree(path))
       refuse(path, "is a whole source tree",
              "Copy the source into the image with \"build\", and move this mount to a Compose file that is only for "
@@ -128,8 +159,16 @@ class PathTranslator {
       refuse(path, "git ignores",
              fmt::format("If the file has passwords or keys, make it a secret. Otherwise add -upload={}.",
                          shown_path(path)));
-    if (found.kind == Kind::kFile || !std::ranges::all_of(found.files, is_placeholder))
-      return ship(mount, found, service);
+    const bool has_files = found.kind == Kind::kFile || !std::ranges::all_of(found.files, is_placeholder);
+    if (has_files || (is_requested && found.kind == Kind::kFolder)) return ship(mount, found, service);
+    if (was_shipped)
+      refuse(path, "was shipped, and now has no file to ship",
+             found.ignored.empty() ? "Put its files back, or remove the mount. For data, mount a named volume."
+                                   : fmt::format("Git ignores its files. Add -upload={}.", shown_path(path)));
+    const std::string user = text_at(service, "user");
+    if (!flag_at(mount, "read_only") && !has_word("root 0", split(user + ":", ':')[0]) && !user.empty())
+      warn(fmt::format("The user {} of {} can write to {} only if the image has that folder, and the user owns it.",
+                       user, name_, text_at(mount, "target")));
     if (!found.ignored.empty())
       warn(fmt::format("The files in {} are not uploaded, because git ignores them. A new volume starts without them.",
                        shown_path(path)));
@@ -157,7 +196,9 @@ class PathTranslator {
   }
 
   void mount_volume(const Json& mount, Json& service) {
-    const std::string path = text_at(mount, "source"), key = key_of(path);
+    const std::string path = text_at(mount, "source");
+    const std::string key = known_volumes_.contains(path) ? known_volumes_.at(path) : key_of(path);
+    if (!flag_at(mount, "read_only")) written_.insert(path);
     project_.document["volumes"].emplace(key, Json::object());
     Json volume{{"type", "volume"}, {"source", key}, {"target", text_at(mount, "target")}};
     if (flag_at(mount, "read_only")) volume["read_only"] = true;
@@ -182,14 +223,13 @@ class PathTranslator {
     for (const LocalFile& file : found.files) {
       const std::string place = clean_path(join_path(target, file.name));
       if (is_hidden(place, target)) continue;
-      const std::string key = add_config(clean_path(join_path(path, file.name)), file.mode);
+      const std::string key = add_config(clean_path(join_path(path, file.name)), place, file.mode);
       service["configs"].push_back({{"source", key}, {"target", place}, {"mode", file.mode}});
       budget_.spend_on(service["configs"].back());
     }
     if (found.kind == Kind::kFile) return note(mount, "is shipped, read-only");
     service["volumes"].push_back({{"type", "tmpfs"}, {"target", target}, {"read_only", true}});
-    const size_t count = found.files.size();
-    note(mount, fmt::format("is shipped, read-only: {} {}", count, count == 1 ? "file" : "files"));
+    note(mount, "is shipped, read-only: " + count_text(found.files.size(), "file"));
     if (!found.ignored.empty())
       warn(fmt::format("{} is shipped without {}{}, which git ignores.", shown_path(path), found.ignored[0],
                        found.ignored.size() == 1 ? "" : fmt::format(" and {} more", found.ignored.size() - 1)));
@@ -197,9 +237,9 @@ class PathTranslator {
 
   [[noreturn]] void refuse_size(const std::string& path) const {
     refuse(path, "is too large",
-           fmt::format("An application can ship {} files of up to {} KiB each. Copy more into the image with "
+           fmt::format("An application can ship {} of up to {} KiB each. Copy more into the image with "
                        "\"build\". If it is a folder for data, add it to .gitignore, and it becomes a volume.",
-                       kMaxShippedFiles, kMaxConfigBytes / 1024));
+                       count_text(kMaxShippedFiles, "file"), kMaxConfigBytes / 1024));
   }
 
   void check_content(const std::string& path, const std::string& text) const {
@@ -212,10 +252,13 @@ class PathTranslator {
       refuse(path, "may have the value of a secret", as_secret);
   }
 
-  // Returns the config's key.
-  std::string add_config(const std::string& path, uint32_t mode) {
-    std::string key = key_of(path);
-    if (!shipped_.insert(path).second) return key;
+  // Returns the config's key. `docker stack deploy` sorts a service's configs by name, and equal names by chance, which
+  // restarts its tasks. So a second mount gets another key, and the hash comes before the part that may be cut.
+  std::string add_config(const std::string& path, const std::string& target, uint32_t mode) {
+    std::string key = key_of(configs_.insert(path).second ? path : path + ":" + target);
+    const size_t hash = key.rfind('-');
+    key = hash == std::string::npos ? key : key.substr(hash + 1) + "-" + key.substr(0, hash);
+    if (!shipped_.insert(key).second) return key;
     std::optional<std::string> text = read_(path);
     if (!text) refuse(path, "has just changed", "Run the command again.");
     check_content(path, *text);
@@ -231,13 +274,16 @@ class PathTranslator {
   Project& project_;
   const FileReader& read_;
   LocalFiles& local_;
-  const std::set<std::string>& known_volumes_;
+  const EarlierMounts& earlier_;
   Budget& budget_;
-  std::string name_;               // of the current service
-  std::set<std::string> targets_;  // of its mounts
+  std::string name_;                                  // of the current service
+  std::set<std::string> targets_;                     // of its mounts
+  std::set<std::string> configs_;                     // the paths that it is shipped
+  std::map<std::string, std::string> known_volumes_;  // their keys by path
   std::map<std::string, LocalPath> seen_;
-  std::set<std::string> shipped_;  // paths, as are the volumes
-  std::set<std::string> volumes_;
+  std::set<std::string> shipped_;  // keys
+  std::set<std::string> volumes_;  // paths
+  std::set<std::string> written_;  // the volumes that a service may write to
   std::set<std::string> warned_;
 };
 
@@ -247,7 +293,7 @@ void translate_project_paths(Project& project, const FileReader& read, const Pro
   if (options.local == nullptr) return;
   PathTranslator translator(project, read, options, budget);
   for_each_service(project, std::bind_front(&PathTranslator::translate, &translator));
-  translator.warn_of_nested_volumes();
+  translator.warn_of_volumes();
 }
 
 }  // namespace terrace::compose

@@ -14,15 +14,19 @@ namespace {
 using Json = nlohmann::json;
 
 // A reference in any other place would become a password that everybody knows. The errors show no value.
-void refuse_references(const std::string& service, const std::string& place, const Json& value) {
+void refuse_references(const std::string& service, const std::string& place, const Json& value, Problems& problems) {
   static const RE2 kReference(R"((?i)(?:^|[^a-z0-9+.-])secret://)");
   if (value.is_string() && RE2::PartialMatch(value.get_ref<const std::string&>(), kReference))
-    throw AppProblem{fmt::format("{} has an invalid secret:// in {}", service, place),
-                     "Only the whole value of a variable can be secret://KEY, with a key of letters, digits, dots, "
-                     "hyphens and underscores. For a URL with a password, store the whole URL as the secret."};
+    problems.add({fmt::format("{} has an invalid secret:// in {}", service, place),
+                  "Only the whole value of a variable can be secret://KEY, with a key of letters, digits, dots, "
+                  "hyphens and underscores. For a URL with a password, store the whole URL as the secret."});
   if (!value.is_structured()) return;
   for (const auto& [key, each] : value.items())
-    refuse_references(service, value.is_array() ? place : place.empty() ? key : fmt::format("{}.{}", place, key), each);
+    refuse_references(service,
+                      value.is_array() ? place
+                      : place.empty()  ? key
+                                       : fmt::format("{}.{}", place, key),
+                      each, problems);
 }
 
 // The service also gets the secret as a file. So rotations and backups know that it has the secret.
@@ -54,7 +58,7 @@ void translate_secret_variables(Project& project) {
       service["environment"].erase(variable);
       if (service["environment"].empty()) service.erase("environment");
     }
-    refuse_references(name, "", service);
+    refuse_references(name, "", service, project.problems);
   });
 }
 

@@ -75,8 +75,8 @@ void describe(Fields& fields, EmptyVolumes& volumes) {
 
 void describe(Fields& fields, ProjectOrigin& origin) {
   fields.optional("name", origin.name);
-  fields.always("place", origin.place);
-  fields.optional("remote", origin.has_remote);
+  fields.always("path", origin.path);
+  fields.optional("repository", origin.repository);
 }
 
 void describe(Fields& fields, DesiredApp& desired) {

@@ -68,9 +68,9 @@ struct EmptyVolumes {
 
 // The Compose project that an application was last deployed from.
 struct ProjectOrigin {
-  std::string name;         // from `name:` or COMPOSE_PROJECT_NAME; empty if it has none
-  std::string place;        // its git repository's name and its path there, or else the last two folders of its path
-  bool has_remote = false;  // the repository's name is that of its remote, and so the same on every machine
+  std::string name;        // from `name:` or COMPOSE_PROJECT_NAME; empty if it has none
+  std::string path;        // on the machine that deployed it
+  std::string repository;  // the name of its git remote, and its path there; empty without a remote
   bool operator==(const ProjectOrigin&) const = default;
 };
 

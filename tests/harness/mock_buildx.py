@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """A `docker` program for `terrace apps deploy`. Its build pushes nothing, and gives a digest of the build's definition
 and Dockerfile. It appends each call to the file $MOCK_CALLS, and fails with the text of $MOCK_BAKE or $MOCK_INSPECT.
-lab/FromSource runs the real buildx."""
+With MOCK_BAKE=terminate, terrace gets SIGTERM during the build. lab/FromSource runs the real buildx."""
 
 import hashlib
 import json
 import os
 import pathlib
+import signal
 import sys
 from typing import Any
 
@@ -33,6 +34,9 @@ def main(words: list[str]) -> str | None:
         pathlib.Path(metadata).write_text(json.dumps(digests))
     with open(os.environ["MOCK_CALLS"], "a") as calls:
         print(json.dumps(call), file=calls)
+    if os.environ.get("MOCK_BAKE") == "terminate":
+        os.kill(os.getppid(), signal.SIGTERM)
+        signal.pause()
     return os.environ.get({"bake": "MOCK_BAKE", "imagetools": "MOCK_INSPECT"}.get(words[1], "")) or None
 
 

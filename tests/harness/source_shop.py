@@ -34,9 +34,13 @@ def write_source(folder: pathlib.Path, version: int) -> None:
 def write(folder: pathlib.Path, replicas: int = 2) -> None:
     web = public_shop.compose(1, replicas)["services"]["web"]
     del web["image"]
-    built = {"build": {"context": ".", "args": ["FLAVOUR"], "secrets": ["licence"]}}
-    web |= built | {"command": ["/start"], "volumes": ["./start:/start", "./conf:/etc/shop"], "environment": {}}
-    compose = {"name": "shop", "services": {"web": web}, "secrets": {"licence": {"environment": "LICENCE"}}}
+    built = {"build": {"context": ".", "args": ["FLAVOUR"], "secrets": [{"source": "key", "target": "licence"}]}}
+    web |= built | {
+        "command": ["/start"],
+        "volumes": ["./start:/start", "./conf:/etc/shop", "./conf:/again"],
+        "environment": {},
+    }
+    compose = {"name": "shop", "services": {"web": web}, "secrets": {"key": {"environment": "LICENCE"}}}
     files = {
         "compose.yaml": json.dumps(compose),
         "Dockerfile": DOCKERFILE,

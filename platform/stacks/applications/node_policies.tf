@@ -59,32 +59,22 @@ resource "aws_iam_role_policy" "managers" {
   policy = jsonencode({
     Version = "2012-10-17"
     Statement = concat(local.keeps_databases, [
-      {
-        Sid      = "GetRegistryToken"
-        Effect   = "Allow"
-        Action   = ["ecr:GetAuthorizationToken"]
-        Resource = ["*"]
-      },
-      # Other nodes pull with the managers' token.
-      {
-        Sid      = "PullImages"
-        Effect   = "Allow"
-        Action   = ["ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"]
-        Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
-      },
-      # The swarm leader deletes the old images that terrace has built.
-      {
-        Sid      = "ExpireImages"
-        Effect   = "Allow"
-        Action   = ["ecr:BatchDeleteImage", "ecr:DescribeImages"]
-        Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
-      },
       # A search by creation token names no file system.
       {
-        Sid      = "FindFileSystem"
+        Sid      = "GetRegistryTokenAndFindFileSystem"
         Effect   = "Allow"
-        Action   = ["elasticfilesystem:DescribeFileSystems"]
+        Action   = ["ecr:GetAuthorizationToken", "elasticfilesystem:DescribeFileSystems"]
         Resource = ["*"]
+      },
+      # Other nodes pull with the managers' token. The swarm leader deletes the old images that terrace has built.
+      {
+        Sid    = "PullAndExpireImages"
+        Effect = "Allow"
+        Action = [
+          "ecr:BatchCheckLayerAvailability", "ecr:BatchDeleteImage", "ecr:BatchGetImage", "ecr:DescribeImages",
+          "ecr:GetDownloadUrlForLayer",
+        ]
+        Resource = ["${local.arns.ecr}:repository/${var.cluster_name}/*"]
       },
     ])
   })

@@ -114,6 +114,7 @@ constexpr ScopeRow kScopes[] = {
      "", kNoForeignTag},
     {"ec2", "TaggedResources", "DescribeInstanceAttribute *", "*", "", kOwnTag},
     {"ec2-instance-connect", "TaggedResources", "*", "*", "", kOwnTag},
+    {"ecr", "AnyRegistryToken", "GetAuthorizationToken"},
     {"ecr", "Repositories", "*", "ecr:{r}:{a}:repository/{c}/* ecr:{r}:{a}:repository/{n}"},
     {"efs", "NewResources", "CreateFileSystem", "*", "", kNewTag},
     {"efs", "EfsTagsOfNewResources", "+ TagResource", "*", "", kWhileCreating},

@@ -82,21 +82,24 @@ class NameChoice {
     return has_any ? found : Likeness::kNone;
   }
 
-  // Without git, a copy in another place counts if it runs the same images.
+  // Without a remote, a copy in another place counts if it runs the same images.
   Result<bool> is_from_here(const Candidate& app) const {
     const ProjectOrigin before = app.desired.project.value_or(ProjectOrigin());
-    if (before.place == origin_.place) return true;
-    if ((before.has_remote && origin_.has_remote) || has_word(kCommonFolders, app.name)) return false;
+    if (!before.repository.empty() && !origin_.repository.empty()) return before.repository == origin_.repository;
+    if (before.path == origin_.path) return true;
+    if (has_word(kCommonFolders, app.name)) return false;
     return TRY(likeness(app)) == Likeness::kImages;
   }
 
   static Failure<Error> ambiguous(const Candidate& app, const std::string& other) {
     const std::optional<ProjectOrigin>& project = app.desired.project;
-    return refuse(
-        fmt::format("The application {} may belong to another project", app.name),
-        fmt::format("{}A deploy would replace its services, and take its volumes. If this is the same "
-                    "project, add -name={}. Otherwise add -name={}.",
-                    project ? fmt::format("It was deployed from {}. ", project->place) : "", app.name, other));
+    return refuse(fmt::format("The application {} may belong to another project", app.name),
+                  fmt::format("{}A deploy would replace its services, and take its volumes. If this is the same "
+                              "project, add -name={}. Otherwise add -name={}.",
+                              project ? fmt::format("It was deployed from {}. ",
+                                                    project->repository.empty() ? project->path : project->repository)
+                                      : "",
+                              app.name, other));
   }
 
   Apps& apps_;

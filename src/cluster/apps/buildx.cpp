@@ -54,9 +54,32 @@ std::string advice_for(const std::string& output) {
   return "The output above has the cause. Correct it, and deploy again.";
 }
 
+// A Dockerfile's commands may write colours, which the reporter would show as escaped text.
+std::string plain_text(const std::string& output) {
+  static const RE2 kColour(R"(\x1b\[[\d;]*[mK]|\r)");
+  std::string text = to_utf8(output);
+  RE2::GlobalReplace(&text, kColour, "");
+  return text;
+}
+
 // Without its registry, a cache's name would be sent to Docker Hub.
 bool is_local_cache(const Json& source) {
   return source.get<std::string>().find_first_of("/=") == std::string::npos;
+}
+
+// Returns a build's secret in bake's own form, a line of CSV. In Compose's form, bake ignores its target.
+std::string secret_option(const Json& entry, const compose::Builds& builds, Command& command) {
+  const auto field = [](std::string text) {
+    RE2::GlobalReplace(&text, "\"", "\"\"");
+    return "\"" + text + "\"";
+  };
+  const std::string key = text_at(entry, "source"), id = field("id=" + entry.value("target", key));
+  const compose::SecretSource& secret = builds.secrets.at(key);
+  if (!secret.file.empty()) return id + "," + field("src=" + secret.file);
+  if (!secret.value) return id + "," + field("env=" + builds.secret_variables.at(key));
+  const std::string variable = fmt::format("TERRACE_BUILD_SECRET_{}", command.environment.size());
+  command.environment.emplace_back(variable, *secret.value);
+  return id + ",env=" + variable;
 }
 
 // Returns a Compose file that has only the builds. Adds the values of their secrets to the command's environment.
@@ -65,7 +88,9 @@ Json bake_file(const Bake& bake, Command& command) {
   for (const auto& [name, build] : bake.builds.services) {
     if (build.problem) continue;
     Json definition = build.definition;
-    for (const char* key : {"tags", "provenance", "sbom"}) definition.erase(key);
+    for (const char* key : {"tags", "provenance", "sbom", "secrets"}) definition.erase(key);
+    for (const Json& each : list_at(build.definition, "secrets"))
+      definition["x-bake"]["secret"].push_back(secret_option(each, bake.builds, command));
     definition["platforms"] = bake.platforms;
     Json caches = list_at(definition, "cache_from");
     std::erase_if(caches.get_ref<Json::array_t&>(), is_local_cache);
@@ -76,17 +101,6 @@ Json bake_file(const Bake& bake, Command& command) {
     }
     definition["cache_from"] = std::move(caches);
     file["services"][name]["build"] = std::move(definition);
-  }
-  for (const auto& [key, secret] : bake.builds.secrets) {
-    if (secret.value) {
-      const std::string variable = fmt::format("TERRACE_BUILD_SECRET_{}", command.environment.size());
-      command.environment.emplace_back(variable, *secret.value);
-      file["secrets"][key]["environment"] = variable;
-    } else if (secret.file.empty()) {
-      file["secrets"][key]["environment"] = bake.builds.secret_variables.at(key);
-    } else {
-      file["secrets"][key]["file"] = secret.file;
-    }
   }
   compose::escape_dollars(file);
   return file;
@@ -101,15 +115,16 @@ fs::path own_settings(const Host& host, const std::string& otherwise) {
 
 // Fills `folder` with links to the operator's Docker settings. Its config.json also has the registry's password, and is
 // a link into this process's memory. So no file has the password, even after a crash.
-Result<Descriptor> link_settings(const Host& host, const fs::path& own, const fs::path& folder, const Bake& bake) {
+Result<Descriptor> link_settings(const Host& host, const fs::path& own, const fs::path& folder,
+                                 const RegistryLogin& login) {
   const Result<std::string, FileError> text = host.files.read(own / "config.json");
   if (!text.ok() && !text.error().not_found())
     return refuse("Docker's settings can't be read", text.error().message + ".");
   Json config = text.ok() ? checked_json(*text) : Json();
   if (!config.is_object()) config = Json::object();  // as Docker does
   for (const char* part : {"auths", "credHelpers"}) config[part] = object_at(config, part);
-  config["auths"][bake.registry] = {{"auth", base64_encode(bake.credentials)}};
-  config["credHelpers"][bake.registry] = "";  // overrides credsStore
+  config["auths"][login.registry] = {{"auth", base64_encode(login.credentials)}};
+  config["credHelpers"][login.registry] = "";  // overrides credsStore
   Descriptor memory = memory_file(json_text(config));
   std::error_code error, none;
   const fs::path link = "/proc" / fs::read_symlink("/proc/self", error) / "fd" / std::to_string(memory.get());
@@ -123,6 +138,24 @@ Result<Descriptor> link_settings(const Host& host, const fs::path& own, const fs
   if (!error && !memory.valid()) error = std::make_error_code(std::errc::not_enough_memory);
   if (error) return refuse("The build can't be prepared", fmt::format("{}: {}.", folder.string(), error.message()));
   return memory;
+}
+
+struct Settings {
+  TemporaryFolder folder;
+  Descriptor config;
+  std::vector<std::pair<std::string, std::string>> variables;  // with which Docker uses them
+};
+
+Result<Settings> settings_with(const Host& host, const RegistryLogin& login) {
+  Result<TemporaryFolder, std::string> folder = TemporaryFolder::create();
+  if (!folder.ok())
+    return refuse("The build can't be prepared", folder.error() + ". Set TMPDIR to a folder that has room.");
+  const std::string links = join_path(folder->path(), "docker");
+  const fs::path own = own_settings(host, folder->path());
+  Descriptor config = TRY(link_settings(host, own, links, login));
+  Settings settings{std::move(*folder), std::move(config), {{"DOCKER_CONFIG", links}}};
+  if (!host.has_variable("BUILDX_CONFIG")) settings.variables.emplace_back("BUILDX_CONFIG", own / "buildx");
+  return settings;
 }
 
 Result<std::map<std::string, std::string>> digests_in(const Json& metadata, const Bake& bake) {
@@ -148,21 +181,23 @@ Result<Buildx::Outcome> Buildx::run(Command command, bool shows_output) const {
     if (!shows_output) return;
     line += text;
     const size_t end = line.size() > kKeptOutputBytes ? line.size() : line.rfind('\n') + 1;
-    host_.reporter.note(to_utf8(line.substr(0, end)));
+    host_.reporter.note(plain_text(line.substr(0, end)));
     line.erase(0, end);
   };
   const Result<ExitStatus, std::string> ended = TRY(host_.until_signal(processes_.execute(std::move(command), take)));
-  host_.reporter.note(to_utf8(line));
+  host_.reporter.note(plain_text(line));
   outcome.has_run = ended.ok();
   outcome.failure = !ended.ok() ? ended.error() : ended->success() ? "" : ended->text();
   return outcome;
 }
 
-Result<Buildx::Presence> Buildx::look_up(const std::string& image) const {
+Result<Buildx::Presence> Buildx::look_up(const std::string& image, const std::optional<RegistryLogin>& login) const {
   static const RE2 kMissing(R"((?m)^ERROR: \S+: not found\s*$|404 Not Found|(manifest|name) unknown)");
   static const RE2 kDenied(R"(pull access denied|insufficient_scope|401 Unauthorized|403 Forbidden|no basic auth)");
   Command command{{"docker", "buildx", "imagetools", "inspect", "--raw", image}, "", {}};
   command.timeout = kLookUpTimeout;
+  std::optional<Settings> settings;
+  if (login) command.environment = settings.emplace(TRY(settings_with(host_, *login))).variables;
   const Outcome outcome = TRY(run(std::move(command), false));
   if (outcome.failure.empty()) return Presence::kPresent;
   if (RE2::PartialMatch(outcome.output, kMissing)) return Presence::kMissing;
@@ -170,20 +205,15 @@ Result<Buildx::Presence> Buildx::look_up(const std::string& image) const {
 }
 
 Result<std::map<std::string, std::string>> Buildx::bake(const Bake& bake) const {
-  const Result<TemporaryFolder, std::string> folder = TemporaryFolder::create();
-  if (!folder.ok())
-    return refuse("The build can't be prepared", folder.error() + ". Set TMPDIR to a folder that has room.");
-  const std::string settings = join_path(folder->path(), "docker"),
-                    metadata = join_path(folder->path(), "metadata.json");
-  const fs::path own = own_settings(host_, folder->path());
-  const Descriptor config = TRY(link_settings(host_, own, settings, bake));
+  const Settings settings = TRY(settings_with(host_, bake.login));
+  const std::string metadata = join_path(settings.folder.path(), "metadata.json");
   // Attestations have the time of the build, and would give unchanged source a new digest. Like Compose, the build
   // may read the files that it names outside of its folder.
   Command command{
       {"docker", "buildx", "bake", "--file=-", "--push", "--progress=plain", "--metadata-file=" + metadata, "--"},
       bake.folder,
-      {{"DOCKER_CONFIG", settings}, {"BUILDX_NO_DEFAULT_ATTESTATIONS", "1"}, {"BUILDX_BAKE_ENTITLEMENTS_FS", "0"}}};
-  if (!host_.has_variable("BUILDX_CONFIG")) command.environment.emplace_back("BUILDX_CONFIG", own / "buildx");
+      {{"BUILDX_NO_DEFAULT_ATTESTATIONS", "1"}, {"BUILDX_BAKE_ENTITLEMENTS_FS", "0"}}};
+  command.environment.insert(command.environment.end(), settings.variables.begin(), settings.variables.end());
   command.input = json_text(bake_file(bake, command));
   Command untag{{"docker", "image", "rm"}, "", {}};
   untag.timeout = kLookUpTimeout;

@@ -11,6 +11,11 @@
 
 namespace terrace::cluster {
 
+struct RegistryLogin {
+  std::string registry;
+  std::string credentials;  // "USER:PASSWORD"
+};
+
 struct BakeTarget {
   std::string tag;
   std::string cache;  // an earlier image; may be empty
@@ -22,8 +27,7 @@ struct Bake {
   compose::Builds builds;
   std::map<std::string, BakeTarget> targets;  // the services to build and push
   std::set<std::string> platforms;
-  std::string registry;
-  std::string credentials;  // "USER:PASSWORD"
+  RegistryLogin login;
 };
 
 class Buildx {
@@ -31,8 +35,8 @@ class Buildx {
   Buildx(const Host& host, Processes& processes) : host_(host), processes_(processes) {}
 
   enum class Presence : uint8_t { kPresent, kMissing, kDenied, kUnknown };
-  // Asks an image's registry, with the operator's logins.
-  Result<Presence> look_up(const std::string& image) const;
+  // Asks an image's registry, with the operator's logins and this one.
+  Result<Presence> look_up(const std::string& image, const std::optional<RegistryLogin>& login) const;
 
   // Reports the output as it comes. Returns the digest of each target.
   Result<std::map<std::string, std::string>> bake(const Bake& bake) const;

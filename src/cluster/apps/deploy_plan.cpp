@@ -32,21 +32,33 @@ Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std
   return std::optional(DeployedVersion{std::move(*stored), std::move(*composition)});
 }
 
-// Returns the keys of the volumes that the nodes have, or that the running or the requested version names.
-Result<std::set<std::string>> known_volumes(const Apps& apps, const DeployPlan& plan) {
-  std::set<std::string> keys;
-  const auto add_keys_of = [&](const std::optional<DeployedVersion>& version) {
-    if (!version) return;
-    for (const auto& [key, volume] : object_at(version->composition.document, "volumes").items()) keys.insert(key);
-  };
-  add_keys_of(plan.running);
-  if (plan.desired.version != plan.running_name)
-    add_keys_of(TRY(read_deployed(apps, plan.app.name, plan.desired.version)));
+void add_mounts(const nlohmann::json& document, compose::EarlierMounts& earlier) {
+  for (const auto& [key, volume] : object_at(document, "volumes").items()) earlier.volumes.insert(key);
+  for (const auto& [name, service] : object_at(document, "services").items()) {
+    for (const nlohmann::json& config : list_at(service, "configs"))
+      earlier.files_at.emplace(name, text_at(config, "target"));
+    for (const nlohmann::json& mount : list_at(service, "volumes")) {
+      const compose::EarlierMounts::Place place{name, clean_path(text_at(mount, "target"))};
+      if (text_at(mount, "type") == "volume") earlier.volume_at.emplace(place, text_at(mount, "source"));
+      if (text_at(mount, "type") == "tmpfs" && flag_at(mount, "read_only")) earlier.files_at.insert(place);
+    }
+  }
+}
+
+// The volumes are those that the nodes have, or that the running or the requested version names.
+Result<compose::EarlierMounts> earlier_mounts(const Apps& apps, const DeployPlan& plan) {
+  compose::EarlierMounts earlier, of_request;
+  if (plan.running) add_mounts(plan.running->composition.document, earlier);
+  if (plan.desired.version != plan.running_name) {
+    const std::optional<DeployedVersion> requested = TRY(read_deployed(apps, plan.app.name, plan.desired.version));
+    if (requested) add_mounts(requested->composition.document, plan.running ? of_request : earlier);
+  }
+  earlier.volumes.merge(of_request.volumes);
   const std::string prefix = plan.app.name + "_";
   for (const VolumeReport& copy : plan.report.data.value_or(DataReport()).volumes) {
-    if (copy.name.starts_with(prefix)) keys.insert(copy.name.substr(prefix.size()));
+    if (copy.name.starts_with(prefix)) earlier.volumes.insert(copy.name.substr(prefix.size()));
   }
-  return keys;
+  return earlier;
 }
 
 class DeployChecks {
@@ -306,7 +318,7 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   plan.origin = folder.origin(apps.variables(folder.folder_name()));
   const std::string name = plan.app.name = TRY(choose_name(apps, folder, plan.origin));
   if (node::check_app_name(name).ok()) TRY(refresh_deploy(apps, plan));
-  plan.app = TRY(checked(folder.read(name, apps.variables(name), TRY(known_volumes(apps, plan)))));
+  plan.app = TRY(checked(folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)))));
   report_warnings(apps.reporter, plan.app.package);
   return plan;
 }

@@ -114,9 +114,8 @@ ProjectOrigin AppFolder::origin(const Variables& variables) const {
                                                 with_assignments(variables), {options_.files, options_.env_files});
   const fs::path directory = project_directory();
   const std::string remote = tree_->remote();
-  const fs::path place = remote.empty() ? directory.parent_path().filename() / directory.filename()
-                                        : remote / directory.lexically_relative(tree_->root());
-  return {compose::app_name_of(name), to_utf8(clean_path(place.string())), !remote.empty()};
+  const std::string inside = clean_path(join_path(remote, directory.lexically_relative(tree_->root()).string()));
+  return {compose::app_name_of(name), to_utf8(directory.string()), remote.empty() ? "" : to_utf8(inside)};
 }
 
 std::string AppFolder::new_name(const Variables& variables) const {
@@ -126,12 +125,12 @@ std::string AppFolder::new_name(const Variables& variables) const {
 }
 
 Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Variables& variables,
-                                             std::set<std::string> volumes) const {
+                                             compose::EarlierMounts earlier) const {
   TRY(check_name(name));
   FolderReader files = reader();
   const FileReader read = std::bind_front(&FolderReader::read, &files);
   ProjectFiles local(path(), files, *tree_, options_.uploads);
-  const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(volumes)};
+  const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier)};
   node::AppPackage package = TRY(node::package_application(name, read, with_assignments(variables), options));
   for (const auto& [variable, value] : with_assignments({}))
     std::erase(package.warnings, variable + " in .env is not used.");

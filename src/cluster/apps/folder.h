@@ -3,7 +3,6 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <string>
 #include <vector>
 #include "cluster/apps/work_tree.h"
@@ -45,9 +44,9 @@ class AppFolder {
   // Returns the name that the project gets in a cluster that does not have it.
   std::string new_name(const Variables& variables) const;
 
-  // Makes every check that needs no cluster. `volumes` are the keys of those that the application has had.
+  // Makes every check that needs no cluster.
   Result<LocalApp, AppProblem> read(const std::string& name, const Variables& variables,
-                                    std::set<std::string> volumes = {}) const;
+                                    compose::EarlierMounts earlier = {}) const;
 
  private:
   AppFolder(const Host& host, Processes& processes, FolderOptions options);

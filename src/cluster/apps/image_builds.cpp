@@ -33,11 +33,22 @@ bool has_pulled(const DeployPlan& plan, const std::string& image) {
          });
 }
 
+Result<RegistryLogin> log_in(const Apps& apps, const std::string& repository) {
+  node::Login login = TRY(apps.run("Logging in to the registry", node::read_ecr_login(apps.cluster.aws().client())));
+  return RegistryLogin{node::registry_of(repository), std::move(login.credentials)};
+}
+
 Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, const std::string& service) {
   const std::string& image = plan.app.package.builds.services.at(service).image;
   const ListedApp* listed = apps.listed(plan.app.name);
-  if ((listed != nullptr && listed->is_in_cluster_registry(image)) || has_pulled(plan, image)) return true;
-  const Buildx::Presence presence = TRY(buildx.look_up(image));
+  if (listed != nullptr && listed->is_in_cluster_registry(image)) {
+    const Result<RegistryLogin> login = log_in(apps, image);
+    if (!login.ok() && login.error().code == Error::kDenied) return true;  // and so is a push
+    if (!login.ok()) return Failure{login.error()};
+    return TRY(buildx.look_up(image, *login)) != Buildx::Presence::kMissing;
+  }
+  if (has_pulled(plan, image)) return true;
+  const Buildx::Presence presence = TRY(buildx.look_up(image, std::nullopt));
   // A registry that denies the operator may let the cluster in.
   if (presence == Buildx::Presence::kDenied) return has_login(apps, image, listed == nullptr);
   if (presence != Buildx::Presence::kUnknown) return presence == Buildx::Presence::kPresent;
@@ -112,11 +123,8 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
 
 Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan) {
   const std::string& repository = apps.listed(plan.app.name)->repository;
-  Bake bake{
-      plan.app.name, plan.folder, plan.app.package.builds, {}, options.platforms, node::registry_of(repository), ""};
+  Bake bake{plan.app.name, plan.folder, plan.app.package.builds, {}, options.platforms, TRY(log_in(apps, repository))};
   if (bake.platforms.empty()) bake.platforms = TRY(worker_platforms(apps));
-  bake.credentials =
-      TRY(apps.run("Logging in to the registry", node::read_ecr_login(apps.cluster.aws().client()))).credentials;
   std::map<Json, std::string> builders;  // the first service with each definition
   for (const std::string& service : plan.builds) {
     if (builders.emplace(bake.builds.services.at(service).definition, service).second)

@@ -70,6 +70,12 @@ class Mounts(InRepository):
         self.write({"conf/a b$c.conf": "changed"})
         self.assertNotEqual(self.check()["version"], result["version"])
 
+    def test_each_shipped_file_of_a_service_has_a_name_of_its_own_in_docker(self):
+        """`docker stack deploy` sorts them by name. Equal names would change places, and restart the tasks."""
+        self.write({f"conf/{'long' * 20}/{name}": "same" for name in "ab"})
+        entries = self.mounting("./conf:/a", "./conf:/b")["stack"]["services"]["web"]["configs"]
+        self.assertEqual(len({each["source"][:18] for each in entries}), 4)
+
     def test_a_folder_for_data_is_the_same_volume_in_each_of_its_forms(self):
         forms = [
             {},
@@ -105,7 +111,7 @@ class Mounts(InRepository):
             (self.folder / folder / "link").symlink_to(target)
         os.mkfifo(self.folder / "pipe")
         sources = "./local.ini ./tls ./large ./many ../outside ./out ./to-ignored/link ./loop ./broken ./pipe . .. ~/x"
-        for source in [*sources.split(), "./nginx.conf", "./Caddyfile", "./.env"]:
+        for source in [*sources.split(), "./nginx.conf", "./Caddyfile", "./.env", "./crontab"]:
             with self.subTest(source):
                 self.assertEqual(len(self.mounting(f"{source}:/x", valid=False)["errors"]), 1)
         for source in "./local.ini", "../outside", "./out/link":

@@ -25,7 +25,7 @@ class Workflows(unittest.TestCase):
         if isinstance(program := actionlint.find(), str):
             missing.report(self._testMethodName, program)
             return
-        for text, code in (SHOW_CLAIM, 0), (DEPLOY, 0), (DEPLOY.replace("id: ecr", "id: other"), 1):
+        for text, code in (SHOW_CLAIM, 0), (DEPLOY, 0), (DEPLOY.replace("github.token", "github.tokens"), 1):
             done = subprocess.run([program, "-"], input=text, text=True, capture_output=True)
             self.assertEqual(done.returncode, code, done.stdout + done.stderr)
 

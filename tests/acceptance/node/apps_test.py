@@ -311,8 +311,8 @@ class Interruptions(AppsCase):
 
     def test_says_what_is_wrong_before_anything_is_sent(self):
         cases = {
-            "services: {web: {build: .}}": 'web has "build" but no "image"',
-            "services: {web: {image: a, volumes: ['./data:/data']}}": "web mounts ./data from this machine",
+            "services: {web: {build: .}}": "web is built with Dockerfile, which does not exist",
+            "services: {web: {image: a, volumes: ['~/data:/data']}}": "web mounts ~/data from this machine",
             "services: {web: {image: '${TAG}'}}": "wrong needs ${TAG}",
             "services: {web: {image: a}": "compose.yaml can't be read",
         }

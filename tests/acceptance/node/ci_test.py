@@ -45,7 +45,7 @@ class LoggingEngine(apps_engine.Engine):
     def node(self, role, availability):
         node = super().node(role, availability)
         if role == "worker":
-            node["Spec"]["Labels"]["instance"] = "i-worker"
+            node["Spec"]["Labels"] |= {"instance": "i-worker", "role": "worker"}
         return node
 
     def change_service(self, full_name, stack, service, compose, known):

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import time
@@ -56,7 +57,7 @@ class Projects(unittest.TestCase):
 
     def setUp(self):
         self.home = pathlib.Path(tempfile.mkdtemp(dir=self.root))
-        self.variables = mock_buildx.install(self.home) | {"HOME": str(self.home)}
+        self.variables = mock_buildx.install(self.home) | {"DOCKER_CONFIG": str(self.home / ".docker")}
 
     def write(self, folder, compose, **files):
         path = self.home / folder
@@ -99,6 +100,7 @@ class Projects(unittest.TestCase):
         self.apps("deploy", "-detach", project("photos/docker", "photos"))
         self.assertIn("-name=docker", self.apps("deploy", project("wiki/docker", "wiki"), code=1))
         self.assertIn("-name=docker", self.apps("deploy", project("twin/docker", "photos"), code=1))
+        self.assertIn("-name=docker", self.apps("deploy", project("client/photos/docker", "photos"), code=1))
         self.assertEqual(self.planned(project("wiki/docker", "wiki", name="wiki"))["name"], "wiki")
         self.assertEqual(self.planned(project("photos/docker", "photos", name="photos"))["name"], "docker")
         self.assertIn("-name=docker", self.apps("deploy", project("other", "wiki", name="docker"), code=1))
@@ -122,8 +124,20 @@ class Projects(unittest.TestCase):
         self.write("notes", compose, **{"data/seed": "seed"})
         self.assertFalse(self.planned(folder)["changes"])
         self.assertNotIn("volumes", self.planned(folder, "-upload=data")["after"])
+        moved = self.write("notes/deploy", {"services": {"web": {"image": "a", "volumes": ["../data:/data/"]}}})
+        self.assertEqual(
+            self.planned(moved, "-name=notes")["after"]["volumes"], self.planned(folder)["after"]["volumes"]
+        )
         self.apps("remove", "-auto-approve", "notes")
         self.assertNotIn("configs", self.planned(folder)["after"])
+
+    def test_shipped_files_never_give_way_to_an_empty_volume(self):
+        compose = {"services": {"web": {"image": "a", "volumes": ["./dist:/html"]}}}
+        folder = self.write("site", compose, **{"dist/index": "page", ".gitignore": "dist"})
+        self.apps("deploy", "-detach", "-upload=dist", folder)
+        self.assertIn("-upload=./dist", self.apps("deploy", folder, code=1))
+        shutil.rmtree(folder / "dist")
+        self.apps("deploy", folder, code=1)
 
     def test_builds(self):
         build = {"context": ".", "args": {"PRICE": "5$$", "TAG": None}, "tags": ["backend"], "cache_from": ["backend"]}
@@ -145,6 +159,10 @@ class Projects(unittest.TestCase):
             self.assertEqual("proxy" in self.planned(folder, MOCK_INSPECT=answer)["builds"], is_built, answer)
         self.assertEqual(len(self.planned(folder, "-build")["builds"]), 4)
         self.assertEqual({each["words"][-1] for each in self.calls("imagetools")}, {"acme/proxy:1"})
+        own = self.write(
+            "own", {"services": {"web": {"build": ".", "image": f"{REGISTRY}/harbor/shop:1"}}}, Dockerfile=""
+        )
+        self.assertEqual(self.planned(own, "-name=shop", MOCK_INSPECT="ERROR: a: not found")["builds"], ["web"])
         self.assertIn("unlisted = {}", self.apps("deploy", "-name=unlisted", folder, code=1))
         self.assertEqual(self.calls("bake"), [])
 
@@ -160,6 +178,8 @@ class Projects(unittest.TestCase):
             self.assertIn(failure, said)
             self.assertIn(advice, " ".join(said.split()))
         self.assertIn("Install Docker", " ".join(self.apps("deploy", arm, folder, code=1, PATH="/none").split()))
+        self.apps("deploy", arm, folder, code=1, MOCK_BAKE="terminate")
+        self.assertFalse(pathlib.Path(self.calls("bake")[-1]["path"]).parent.exists())
         self.assertEqual(self.requests().keys(), before.keys())
 
         self.apps("deploy", arm, folder)

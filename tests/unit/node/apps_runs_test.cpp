@@ -73,7 +73,7 @@ TEST(AppsRuns, MigrationsAndSchedulesHaveNoReplica) {
 TEST(AppsRuns, AWrongLabelIsRefused) {
   const std::pair<const char*, const char*> cases[] = {
       {"deploy: {labels: {terrace.schedule: '0 25 * * *'}}", "invalid schedule"},
-      {"deploy: {labels: {terrace.timeout: '60'}}", "invalid timeout"},
+      {"deploy: {labels: {terrace.timeout: '60'}}", "invalid terrace.timeout"},
       {"deploy: {mode: global, labels: {terrace.schedule: '@daily'}}", "both a schedule and a mode"},
       {"deploy: {labels: {terrace.migration: '0'}}", "can't have the label"},
       {"labels: {terrace.schedule: '@daily'}", "labels of its containers"}};

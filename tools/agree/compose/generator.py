@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import itertools
 import json
 import posixpath
 import random
@@ -55,6 +56,7 @@ class Generator:
     def __init__(self, seed: int) -> None:
         self.rng = random.Random(seed)
         self.files: dict[str, str] = {}
+        self.folders = itertools.count()
         self.options: list[str] = []  # for both programs
 
     def chance(self, probability: float) -> bool:
@@ -101,7 +103,7 @@ class Generator:
 
     def folder(self, directory: str, files: dict[str, str]) -> str:
         """Adds a folder, and returns its path from `directory`."""
-        name = f"d{len(self.files)}"
+        name = f"d{next(self.folders)}"
         self.files |= {posixpath.join(directory, name, path): text for path, text in files.items()}
         return name
 
@@ -248,8 +250,8 @@ class Generator:
         if self.chance(0.3):
             variables = {"URL": "secret://url"}
             services["own"] = {"build": self.build(directory), "environment": variables, "links": ["db:store"]}
-            services["web"]["container_name"] = "site"
-        if self.chance(0.3):
+            services["own"]["container_name"] = "site"
+        if directory or self.chance(0.3):  # without a name, terrace takes that of its own folder
             main["name"] = self.one("named", "${A}-x")
         if self.chance(0.08):
             services["wrong"] = {"image": "wrong"} | self.one(*MISTAKES)

@@ -20,6 +20,7 @@ class Reading(NamedTuple):
     messages: str  # the error, or the warnings
     secrets: tuple[str, ...] = ()  # those that a deploy would store
     builds: Document | None = None  # by service
+    name: str = ""
 
 
 def find_compose() -> pathlib.Path | str:
@@ -66,7 +67,8 @@ def read_with_terrace(program: pathlib.Path, folder: pathlib.Path, *options: str
     result = json.loads(done.stdout)
     if not result["valid"]:
         return Reading(None, "{summary}. {detail}".format(**result["error"]))
-    return Reading(result["stack"], "\n".join(result["warnings"]), tuple(result["stored_secrets"]), result["builds"])
+    warnings = "\n".join(result["warnings"])
+    return Reading(result["stack"], warnings, tuple(result["stored_secrets"]), result["builds"], result["name"])
 
 
 def docker_complaint(stack: Document, folder: pathlib.Path) -> str:

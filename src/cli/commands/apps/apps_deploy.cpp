@@ -1,6 +1,7 @@
 // terrace apps check, deploy, rollback, scale, restart, maintenance and remove.
 #include <fmt/format.h>
 #include <charconv>
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/commands/apps/apps_commands.h"
@@ -118,15 +119,11 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"stack", cluster::describe_version(app->package.composition)}};
 }
 
-std::string counted(size_t count, const char* noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
   if (!app.ok()) {
     context.fail(app.error().summary, app.error().detail);
     for (const auto& each : app.error().more) context.fail(each.summary, each.detail);
-    reporter.note(fmt::format("The project can't be deployed: {}.", counted(app.error().more.size() + 1, "error")));
+    reporter.note(fmt::format("The project can't be deployed: {}.", count_text(app.error().more.size() + 1, "error")));
     return 1;
   }
   const node::AppPackage& package = app->package;
@@ -137,8 +134,8 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
   cluster::report_warnings(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
-  reporter.note(
-      fmt::format("{} can be deployed{}.", app->name, warnings == 0 ? "" : ", with " + counted(warnings, "warning")));
+  reporter.note(fmt::format("{} can be deployed{}.", app->name,
+                            warnings == 0 ? "" : ", with " + count_text(warnings, "warning")));
   return 0;
 }
 
@@ -259,10 +256,12 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     if (is_dry_run) return context.exit_code(print_differences(context, plan, command.json));
     plan.commit = commit_of(context, FolderFlags::path_in(command.rest));
     if (!plan.builds.empty()) {
+      const Signals signals(context);
       TRY(cluster::build_images(apps, buildx, building, plan));
       TRY(cluster::require_no_session_lock(directory, apps.cluster));  // a build can take long
       TRY(cluster::refresh_deploy(apps, plan));
       TRY(cluster::check_deploy(apps, plan));
+      TRY(directory.reporter.check_interrupt());
     }
     return command.await(apps, TRY(cluster::deploy(apps, std::move(plan))));
   });
