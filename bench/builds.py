@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Measures the time from a one-line edit to the new answer: `terrace apps deploy` in a lab of one member and one worker,
-next to `docker compose up --build` on that worker's Docker. It needs root. TERRACE names the program."""
+"""Measures the time from a one-line edit to the new answer: `terrace apps deploy` in a lab of one member and one
+worker, next to `docker compose up --build` on that worker's Docker. It needs root. TERRACE names the program."""
 
 import contextlib
 import importlib

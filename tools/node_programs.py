@@ -86,7 +86,7 @@ def install_docker() -> str:
 
 
 def install_buildx() -> str:
-    """Docker finds it with DOCKER_CONFIG set to DOCKER_SETTINGS. Returns the reason for a failure, or an empty string."""
+    """Docker finds it if DOCKER_CONFIG is DOCKER_SETTINGS. Returns the reason for a failure, or an empty string."""
     plugin = DOCKER_SETTINGS / "cli-plugins/docker-buildx"
     with locked():
         if plugin.exists():

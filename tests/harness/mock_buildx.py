@@ -34,7 +34,7 @@ def main(words: list[str]) -> str | None:
         pathlib.Path(metadata).write_text(json.dumps(digests))
     with open(os.environ["MOCK_CALLS"], "a") as calls:
         print(json.dumps(call), file=calls)
-    if os.environ.get("MOCK_BAKE") == "terminate":
+    if words[1] == "bake" and os.environ.get("MOCK_BAKE") == "terminate":
         os.kill(os.getppid(), signal.SIGTERM)
         signal.pause()
     return os.environ.get({"bake": "MOCK_BAKE", "imagetools": "MOCK_INSPECT"}.get(words[1], "")) or None

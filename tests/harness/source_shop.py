@@ -34,7 +34,14 @@ def write_source(folder: pathlib.Path, version: int) -> None:
 def write(folder: pathlib.Path, replicas: int = 2) -> None:
     web = public_shop.compose(1, replicas)["services"]["web"]
     del web["image"]
-    built = {"build": {"context": ".", "args": ["FLAVOUR"], "secrets": [{"source": "key", "target": "licence"}]}}
+    built = {
+        "build": {
+            "context": ".",
+            "network": "host",
+            "args": ["FLAVOUR"],
+            "secrets": [{"source": "key", "target": "licence"}],
+        }
+    }
     web |= built | {
         "command": ["/start"],
         "volumes": ["./start:/start", "./conf:/etc/shop", "./conf:/again"],

@@ -185,6 +185,10 @@ class FromTheLastRelease(DatabaseCase):
         one.run("exec", one.old, "apps", "backup", "db")
         self.in_volume("echo later >mark")
         self.upgrade()
+        vault = pathlib.Path(one.folder.name, "vault")
+        vault.mkdir()
+        (vault / "compose.yaml").write_text('services: {web: {image: a, environment: {A: "secret://a"}}}')
+        self.assertIn("too old for secret://", one.run("exec", "terrace", "apps", "deploy", str(vault), expect=1))
         with self.nothing_lost():
             one.terrace("roll", "-auto-approve", "etcd")
             self.deploy_database("terrace")

@@ -106,6 +106,19 @@ Json bake_file(const Bake& bake, Command& command) {
   return file;
 }
 
+// Returns the options that grant what the builds ask for, as Compose does.
+std::set<std::string> grants_for(const compose::Builds& builds) {
+  std::set<std::string> options;
+  for (const auto& [name, build] : builds.services) {
+    const Json& definition = build.definition;
+    if (text_at(definition, "network") == "host") options.insert("--allow=network.host");
+    if (flag_at(definition, "privileged")) options.insert("--allow=security.insecure");
+    if (!object_at(definition, "ssh").empty()) options.insert("--allow=ssh");
+    for (const Json& each : list_at(definition, "entitlements")) options.insert("--allow=" + each.get<std::string>());
+  }
+  return options;
+}
+
 // Returns the folder of the operator's Docker settings, which need not exist.
 fs::path own_settings(const Host& host, const std::string& otherwise) {
   std::error_code error;
@@ -214,6 +227,11 @@ Result<std::map<std::string, std::string>> Buildx::bake(const Bake& bake) const 
       bake.folder,
       {{"BUILDX_NO_DEFAULT_ATTESTATIONS", "1"}, {"BUILDX_BAKE_ENTITLEMENTS_FS", "0"}}};
   command.environment.insert(command.environment.end(), settings.variables.begin(), settings.variables.end());
+  const std::set<std::string> grants = grants_for(bake.builds);
+  // A buildx without that option asks for no grant.
+  if (!grants.empty() &&
+      TRY(run({{"docker", "buildx", "bake", "--help"}, "", {}}, false)).output.find("--allow") != std::string::npos)
+    command.arguments.insert(std::prev(command.arguments.end()), grants.begin(), grants.end());
   command.input = json_text(bake_file(bake, command));
   Command untag{{"docker", "image", "rm"}, "", {}};
   untag.timeout = kLookUpTimeout;

@@ -319,9 +319,7 @@ class Interruptions(AppsCase):
         for compose, message in cases.items():
             self.assertIn(message, self.fails(1, "deploy", self.app("wrong", compose)))
         self.assertIn("No Compose file found", self.fails(1, "deploy", "stacks"))
-        self.assertIn(
-            'Invalid name "My_App"', self.fails(1, "deploy", self.app("My_App", "services: {web: {image: a}}"))
-        )
+        self.assertIn("Invalid name", self.fails(1, "deploy", self.app("long" * 9, "services: {web: {image: a}}")))
         self.assertIn("There is no application none", self.fails(1, "status", "none"))
         self.assertIsNone(self.account.object("etcd/apps/wanted/wrong.json"))
         values = self.cluster.directory / "cluster.tfvars"

@@ -3,6 +3,7 @@ swarm's leader is a real agent with a mock Docker Engine."""
 
 import base64
 import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -20,6 +21,7 @@ import world
 from polling import until
 
 VALUES = "applications = { shop = {}, vault = {}, old = {} }\n"
+BACKUPS = f"{world.ACCOUNT}-harbor-backups"
 REGISTRY = f"{world.ACCOUNT}.dkr.ecr.{world.REGION}.amazonaws.com"
 
 
@@ -40,9 +42,9 @@ class Projects(unittest.TestCase):
         cls.root = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="projects-")))
         cls.account = nodes.Account(moto)
         cls.account.s3.delete_bucket(Bucket=cls.account.bucket)  # the stack s3 creates it
-        made = cluster.Cluster(moto.endpoint, VALUES, (*cluster.FIVE, "applications"))
+        made = cluster.Cluster(moto.endpoint, VALUES, (*cluster.FIVE, "backups", "applications"))
         cls.operator = cls.enterClassContext(contextlib.closing(made)).terrace
-        cls.operator("up", "-auto-approve", "applications")
+        cls.operator("up", "-auto-approve", "backups", "applications")
         cls.account.make_group("etcd", 1)
         ((instance, address),) = cls.account.instances("etcd").items()
         cls.node = nodes.Node(cls.account, "etcd", instance, address, cls.root, containers="10.240.0.0/13")
@@ -227,7 +229,7 @@ class Projects(unittest.TestCase):
         self.assertEqual(deploy(1, db="bad", api="a:3", web="a:3"), [["db"], ["api", "db", "web"]])
         self.assertEqual(self.engine.stacks["ordered"]["services"]["web"]["image"], "a:2")
 
-    def test_old_images_go_unless_a_version_names_them_or_cannot_be_read(self):
+    def test_old_images_go_unless_a_version_or_a_backup_names_them_or_cannot_be_read(self):
         ecr = self.account.client("ecr")
 
         def push(service, days):
@@ -256,7 +258,22 @@ class Projects(unittest.TestCase):
         self.account.s3.put_object(Body="{", **where)
         self.assertEqual(after_next_pass("old images are kept"), {unused, named, young})
         self.account.s3.put_object(Body=json.dumps(version), **where)
-        self.assertEqual(after_next_pass("deleted old tags"), {named, young})
+
+        backed_up = push("backed-up", 90)
+        self.store_backup(version | {"images": {"web": f"{REGISTRY}/harbor/old@{backed_up}"}}, "password")
+        self.assertEqual(after_next_pass("old images are kept"), {unused, named, young, backed_up})
+        self.account.client("ssm").put_parameter(
+            Name="/harbor/backups/passwords/gone/key", Value="password", Type="SecureString"
+        )
+        self.assertEqual(after_next_pass("deleted old tags"), {named, young, backed_up})
+
+    def store_backup(self, version, password):
+        encrypt = ["openssl", "enc", "-aes-256-cbc", "-pbkdf2", "-pass", f"pass:{password}"]
+        sealed = subprocess.check_output(encrypt, input=json.dumps({"version": version}).encode())
+        record = {"id": "1", "app": "gone", "time": "2027-01-01T00:00:00Z", "key": "key", "parts": []}
+        record["application_sha256"] = hashlib.sha256(sealed).hexdigest()
+        for key, body in ("applications/gone/1.enc", sealed), ("backups/gone/1.json", json.dumps(record)):
+            self.account.s3.put_object(Bucket=BACKUPS, Key=key, Body=body)
 
 
 if __name__ == "__main__":

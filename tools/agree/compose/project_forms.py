@@ -39,7 +39,7 @@ def add_alias(document: Document, name: str, alias: str) -> None:
 def with_project_files(output: Document, folder: pathlib.Path) -> Document:
     document = copy.deepcopy(output)
     for name, service in document["services"].items():
-        mounts = []
+        mounts: list[Document] = []
         for mount in service.get("volumes", []):
             is_own = mount["type"] == "bind" and pathlib.Path(mount["source"]).is_relative_to(folder)
             mounts += ship(document, service, mount) if is_own else [mount]
