@@ -41,8 +41,8 @@ data "terraform_remote_state" "iam" {
   }
 }
 
-# It has no lifecycle policy, which could delete the image that runs. The swarm leader deletes the old images that terrace
-# has built. terrace asks before it deletes a repository.
+# It has no lifecycle policy, which could delete the image that runs. The swarm leader deletes the old images that
+# terrace has built. terrace asks before it deletes a repository.
 resource "aws_ecr_repository" "this" {
   for_each = var.applications
 

@@ -68,13 +68,15 @@ bool is_local_cache(const Json& source) {
 }
 
 // Returns a build's secret in bake's own form, a line of CSV. In Compose's form, bake ignores its target.
-std::string secret_option(const Json& entry, const compose::Builds& builds, Command& command) {
+std::string secret_option(const Host& host, const Json& entry, const compose::Builds& builds, Command& command) {
   const auto field = [](std::string text) {
     RE2::GlobalReplace(&text, "\"", "\"\"");
     return "\"" + text + "\"";
   };
   const std::string key = text_at(entry, "source"), id = field("id=" + entry.value("target", key));
   const compose::SecretSource& secret = builds.secrets.at(key);
+  if (secret.file.starts_with("~/") && host.has_variable("HOME"))
+    return id + "," + field("src=" + host.environment.at("HOME") + secret.file.substr(1));
   if (!secret.file.empty()) return id + "," + field("src=" + secret.file);
   if (!secret.value) return id + "," + field("env=" + builds.secret_variables.at(key));
   const std::string variable = fmt::format("TERRACE_BUILD_SECRET_{}", command.environment.size());
@@ -83,14 +85,14 @@ std::string secret_option(const Json& entry, const compose::Builds& builds, Comm
 }
 
 // Returns a Compose file that has only the builds. Adds the values of their secrets to the command's environment.
-Json bake_file(const Bake& bake, Command& command) {
+Json bake_file(const Host& host, const Bake& bake, Command& command) {
   Json file{{"name", bake.app}};
   for (const auto& [name, build] : bake.builds.services) {
     if (build.problem) continue;
     Json definition = build.definition;
     for (const char* key : {"tags", "provenance", "sbom", "secrets"}) definition.erase(key);
     for (const Json& each : list_at(build.definition, "secrets"))
-      definition["x-bake"]["secret"].push_back(secret_option(each, bake.builds, command));
+      definition["x-bake"]["secret"].push_back(secret_option(host, each, bake.builds, command));
     definition["platforms"] = bake.platforms;
     Json caches = list_at(definition, "cache_from");
     std::erase_if(caches.get_ref<Json::array_t&>(), is_local_cache);
@@ -232,7 +234,7 @@ Result<std::map<std::string, std::string>> Buildx::bake(const Bake& bake) const 
   if (!grants.empty() &&
       TRY(run({{"docker", "buildx", "bake", "--help"}, "", {}}, false)).output.find("--allow") != std::string::npos)
     command.arguments.insert(std::prev(command.arguments.end()), grants.begin(), grants.end());
-  command.input = json_text(bake_file(bake, command));
+  command.input = json_text(bake_file(host_, bake, command));
   Command untag{{"docker", "image", "rm"}, "", {}};
   untag.timeout = kLookUpTimeout;
   for (const auto& [name, target] : bake.targets) {
