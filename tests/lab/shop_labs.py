@@ -24,7 +24,18 @@ for bucket in sys.argv[2:]:
 """
 
 
-class Shop(HttpsCase):
+class ShopCase(HttpsCase):
+    def containers(self) -> dict[str, str]:
+        """Returns the node of each of the application's running containers."""
+        listed = {each: self.swarm.docker(each, "ps", "-q", "-f", "name=shop_") for each in self.swarm.nodes("worker")}
+        return {container: node for node, text in listed.items() for container in text.split()}
+
+    def in_task(self, script: str) -> str:
+        container, node = min(self.containers().items())
+        return self.swarm.docker(node, "exec", container, "sh", "-c", script)
+
+
+class Shop(ShopCase):
     def ci(self, verb: str, *words: str, expect: int = 0) -> str:
         return starter_shop.as_ci(self.swarm, "terrace", "apps", verb, "-cluster=lab", *words, expect=expect)
 
@@ -35,15 +46,6 @@ class Shop(HttpsCase):
     def order(self) -> str:
         words = self.get(f"https://{HOST}/cgi-bin/order", "-d", "").split()
         return words[1] if words[2:] == ["200"] else ""
-
-    def containers(self) -> dict[str, str]:
-        """Returns the node of each of the application's running containers."""
-        listed = {each: self.swarm.docker(each, "ps", "-q", "-f", "name=shop_") for each in self.swarm.nodes("worker")}
-        return {container: node for node, text in listed.items() for container in text.split()}
-
-    def in_task(self, script: str) -> str:
-        container, node = min(self.containers().items())
-        return self.swarm.docker(node, "exec", container, "sh", "-c", script)
 
     def logins(self) -> set[str]:
         label = '--format={{index .Spec.Labels "terrace.login"}}'

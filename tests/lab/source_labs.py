@@ -6,25 +6,17 @@ import pathlib
 import lab
 import source_shop
 import starter_shop
-from https_labs import HttpsCase
+from shop_labs import ShopCase
 
 SECRET = "pa$$ 'w' {{.Node.ID}} \\n ü"
 
 
-class FromSource(HttpsCase):
+class FromSource(ShopCase):
     def deploy_as_ci(self, expect: int = 0) -> str:
         socket = self.swarm.folder_of("etcd-1") / "disk/run/docker.sock"
         docker = f"DOCKER_HOST=unix://{socket}", f"DOCKER_CONFIG={self.settings}"
         deploy = "terrace", "apps", "deploy", "-cluster=lab", str(self.project)
         return starter_shop.as_ci(self.swarm, *docker, *deploy, expect=expect)
-
-    def containers(self) -> dict[str, str]:
-        listed = {each: self.swarm.docker(each, "ps", "-q", "-f", "name=shop_") for each in self.swarm.nodes("worker")}
-        return {container: node for node, text in listed.items() for container in text.split()}
-
-    def in_task(self, script: str) -> str:
-        container, node = min(self.containers().items())
-        return self.swarm.docker(node, "exec", container, "sh", "-c", script)
 
     def test_a_project_deploys_as_it_is(self) -> None:
         self.begin("-size=1", "-workers=2", "-https", "-applications")
