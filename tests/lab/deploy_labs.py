@@ -91,7 +91,9 @@ class RealApplication(RollbackCase):
         self.assertEqual(lost[:10], [], self.swarm.logs())
         self.assertGreater(answered, 100)
         self.terrace("status", "-check")
-        unlisted = self.write_app("unlisted", {"services": {"web": {"image": f"{REGISTRY}/lab/notes:private"}}})
+        unlisted = self.write_app("unlisted", {"services": {"web": {"image": f"{REGISTRY}/lab/notes:3"}}})
+        self.assertIn("-name=notes", self.terrace("apps", "deploy", unlisted, expect=1))
+        self.write_app(unlisted, {"services": {"web": {"image": f"{REGISTRY}/private:1"}}})
         self.terrace("apps", "deploy", unlisted, expect=1)
         self.assertRegex(self.diagnosis("app_failed"), "(?i)credentials|login")
 

@@ -128,14 +128,20 @@ class Following(Reports, cluster.AppliedCase):
         self.assertIsNone(self.advice.problem("updates_held", "terrace updates resume"), "that would install it")
 
     def test_applications(self) -> None:
-        self.report(applications=({"name": "shop", "state": "failed", "failed": {"version": "1", "why": "no image"}},))
+        shop = {"name": "shop", "state": "failed", "failed": {"version": "1", "why": "no image"}}
         data = {"volumes": [{"name": "shop_data", "instance": self.workers[0]}], "unsealed": ["shop"]}
-        self.edit("apps/status", lambda report: report.update(problems=["No database."], data=data))
-        self.assertIn("no image", self.advice.run("app_failed", "terrace apps status shop"))
-        self.assertIn("No database", self.advice.run("swarm_problem", "terrace apps"))
-        self.assertIn("shop_data", self.advice.run("backup_none", "terrace apps volumes"))
-        self.advice.run("backup_unsealed", "terrace certs create")
-        self.assertIsNotNone(self.advice.problem("backup_unsealed", "terrace apps backup shop"))
+
+        def freshly_reported() -> advice.Advice:
+            """On a busy machine, one report would be too old for the last step."""
+            self.report(applications=(shop,))
+            self.edit("apps/status", lambda report: report.update(problems=["No database."], data=data))
+            return self.advice
+
+        self.assertIn("no image", freshly_reported().run("app_failed", "terrace apps status shop"))
+        self.assertIn("No database", freshly_reported().run("swarm_problem", "terrace apps"))
+        self.assertIn("shop_data", freshly_reported().run("backup_none", "terrace apps volumes"))
+        freshly_reported().run("backup_unsealed", "terrace certs create")
+        self.assertIsNotNone(freshly_reported().problem("backup_unsealed", "terrace apps backup shop"))
 
     def test_risks_of_backups(self) -> None:
         bucket = f"{world.ACCOUNT}-harbor-backups"

@@ -70,17 +70,20 @@ class AppsCase(unittest.TestCase):
     def apps(self, *words, code=0, **more):
         """Runs `terrace apps WORDS...`, checks its exit code, and returns its output."""
         terrace = self.cluster.terrace
-        run = subprocess.run(
-            [terrace.program, "apps", *map(str, words)],
-            cwd=terrace.directory,
-            env=terrace.environment,
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            timeout=60,
-            check=False,
-            **{"input": "", **more},
-        )
+        try:
+            run = subprocess.run(
+                [terrace.program, "apps", *map(str, words)],
+                cwd=terrace.directory,
+                env=terrace.environment,
+                text=True,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                timeout=60,
+                check=False,
+                **{"input": "", **more},
+            )
+        except subprocess.TimeoutExpired as late:
+            self.fail(f"{words} did not end\n{late.output}\n{self.node.said()[-3000:]}")
         self.assertEqual(run.returncode, code, f"{words}\n{run.stdout}\n{self.node.said()[-3000:]}")
         return run.stdout
 
