@@ -108,19 +108,22 @@ FolderReader AppFolder::reader() const {
   return reader;
 }
 
-ProjectOrigin AppFolder::origin(const Variables& variables) const {
+std::string AppFolder::stated_name(const Variables& variables) const {
   FolderReader files = reader();
-  const std::string name = compose::stated_name(std::bind_front(&FolderReader::read, &files),
-                                                with_assignments(variables), {options_.files, options_.env_files});
+  return compose::app_name_of(compose::stated_name(std::bind_front(&FolderReader::read, &files),
+                                                   with_assignments(variables), {options_.files, options_.env_files}));
+}
+
+ProjectOrigin AppFolder::origin(const Variables& variables) const {
   const fs::path directory = project_directory();
   const std::string remote = tree_->remote();
   const std::string inside = clean_path(join_path(remote, directory.lexically_relative(tree_->root()).string()));
-  return {compose::app_name_of(name), to_utf8(directory.string()), remote.empty() ? "" : to_utf8(inside)};
+  return {stated_name(variables), to_utf8(directory.string()), remote.empty() ? "" : to_utf8(inside)};
 }
 
 std::string AppFolder::new_name(const Variables& variables) const {
   if (!given_name().empty()) return given_name();
-  const std::string stated = origin(variables).name;
+  const std::string stated = stated_name(variables);
   return stated.empty() ? folder_name() : stated;
 }
 

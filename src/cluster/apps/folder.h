@@ -53,6 +53,7 @@ class AppFolder {
   std::filesystem::path project_directory() const;
   Variables with_assignments(Variables variables) const;
   FolderReader reader() const;
+  std::string stated_name(const Variables& variables) const;
 
   const Host& host_;
   FolderOptions options_;  // all paths start at the folder

@@ -69,8 +69,7 @@ Status<> require_repository(const Apps& apps, const std::string& app) {
 }
 
 // Older agents don't report the architectures. The workers' instance types also tell them.
-Result<std::set<std::string>> worker_platforms(const Apps& apps) {
-  const AppsReport report = TRY(apps.report());
+Result<std::set<std::string>> worker_platforms(const Apps& apps, const AppsReport& report) {
   std::set<std::string> names = apps.is_recent(report) ? report.architectures : std::set<std::string>();
   if (names.empty()) {
     Json params{{"AutoScalingGroupNames", Json::array({apps.cluster.values.name + "-worker"})}};
@@ -124,7 +123,7 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
 Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan) {
   const std::string& repository = apps.listed(plan.app.name)->repository;
   Bake bake{plan.app.name, plan.folder, plan.app.package.builds, {}, options.platforms, TRY(log_in(apps, repository))};
-  if (bake.platforms.empty()) bake.platforms = TRY(worker_platforms(apps));
+  if (bake.platforms.empty()) bake.platforms = TRY(worker_platforms(apps, plan.report));
   std::map<Json, std::string> builders;  // the first service with each definition
   for (const std::string& service : plan.builds) {
     if (builders.emplace(bake.builds.services.at(service).definition, service).second)

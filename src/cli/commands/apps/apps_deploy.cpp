@@ -206,9 +206,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
               "values of secrets. Lists all errors, and exits with 1 if a deploy would refuse its files. It needs no "
-              "cluster and no "
-              "credentials, so the TERRACE_ variables may have placeholders, and the rules for listed applications "
-              "are not checked.");
+              "cluster and no credentials, so the TERRACE_ variables may have placeholders, and the rules for listed "
+              "applications are not checked.");
   folder.add_to(flags);
   flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
   flags.boolean("json", &json, "Print the result as JSON.");
@@ -234,8 +233,8 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   Flags flags("apps deploy [options] [FOLDER]",
               "Deploys the application in a folder with a compose.yaml, by default the working directory, and waits "
               "until it runs. It first builds the services that have \"build\", with docker buildx. If a new version "
-              "does not run, the last good one is deployed again. A Compose file in "
-              "place of the folder is read without its override file.");
+              "does not run, the last good one is deployed again. A Compose file in place of the folder is read "
+              "without its override file.");
   AppsCommand command(context, flags);
   folder_flags.add_to(flags);
   flags.boolean("build", &building.builds_all, "Also build the services whose image can be pulled.");
