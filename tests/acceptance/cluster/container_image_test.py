@@ -104,7 +104,7 @@ class ContainerImage(unittest.TestCase):
         # The emulator has no registry. So the build stops itself, once Docker has run it with the project's files.
         (project / "Dockerfile").write_text("FROM scratch\nCOPY compose.yaml /\nCOPY the-missing-file /\n")
         _, errors = self.terrace("apps", "deploy", "-platform=linux/amd64", str(project), expect=1)
-        self.assertIn('"/the-missing-file": not found', errors)
+        self.assertRegex(errors, r'"/the-missing-file":? not found')  # The colon depends on Docker's version.
 
     def test_it_has_the_operators_credentials_and_agent(self) -> None:
         socket = self.home / "agent"
