@@ -76,7 +76,7 @@ terrace_library(compose base PkgConfig::re2 PkgConfig::yaml-cpp)
 terrace_library(records aws)
 terrace_library(node compose records pki PkgConfig::libnghttp2)
 terrace_library(lab node)
-terrace_library(cluster stacks node backends providers resolv)
+terrace_library(cluster stacks node backends providers resolv LibArchive::LibArchive)
 terrace_library(cli cluster json_format lab plugins tftest PkgConfig::ncursesw)
 target_link_libraries(node PUBLIC build_info) # not base: each commit would link every test program again
 terrace_share_templates()

@@ -9,8 +9,10 @@ ARGS    ?=
 # A stack of your own is one more folder here, with the same targets.
 STACKS := $(sort $(notdir $(patsubst %/,%,$(dir $(wildcard stacks/*/*.tf)))))
 ROLES  := $(filter etcd worker admiral,$(STACKS))
+# Whether cluster.tfvars chooses the stacks.
+CHOSEN := $(shell grep '^optional_stacks *= *\[' cluster.tfvars)
 
-# Without a target, etcd and the workers are built and the existing stacks are updated, after confirmation.
+# Without a target, the key, etcd and the workers are created and the existing stacks are updated, after confirmation.
 .DEFAULT_GOAL := default
 VERBS := plan plan_destroy refresh destroy show output graph
 .PHONY: default help init all create_all elb show graph status menu $(STACKS) \
@@ -46,7 +48,8 @@ init:
 stacks_of = $(patsubst elb,elb-ci elb-dockerhub,$(1))
 
 default:
-	$(TERRACE) up $(ARGS) existing $(filter worker,$(STACKS))
+	$(TERRACE) up -create-key $(ARGS) $(if $(CHOSEN),,existing $(filter worker,$(STACKS)))
+	$(if $(filter worker,$(STACKS)),@$(TERRACE) nodes worker)
 
 create_all: all
 all elb $(STACKS):

@@ -36,6 +36,10 @@ protect_data = "@PROTECT_DATA@"
 # them, and null deletes their bucket. An example is { schedule = "0 3 * * *", keep = 14 }.
 backups = "@BACKUPS@"
 
+# With a list, "terrace up" creates only the stacks that these values need, and those named here: admiral, cloudtrail,
+# efs, elb-ci or elb-dockerhub. It also creates the SSH key and the certificates. With null, it creates all stacks.
+# optional_stacks = null
+
 # ---- Recommended before production use ----------------------------------------------------------------------------
 
 # The AWS accounts that terrace may change. With credentials of any other account, terrace changes nothing.

@@ -1,5 +1,5 @@
 variable "domain" {
-  description = "Public DNS domain, such as example.com. With null, DNS names exist only in the VPC. After a change, run terrace certs renew, and delegate the new domain. Changes a running cluster: with a roll."
+  description = "Public DNS domain, such as example.com. With null, DNS names exist only in the VPC. After a change, delegate the new domain. The stacks elb-ci and elb-dockerhub then need terrace certs create, and the private registry a roll. Changes a running cluster: in place."
   type        = string
   default     = null
 

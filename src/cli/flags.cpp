@@ -56,6 +56,10 @@ void Flags::set_origin(std::string directory) {
   g_origin = std::move(directory);
 }
 
+std::string Flags::placed_path(const std::string& path) {
+  return placed("PATH", path);
+}
+
 Flags& Flags::add(Flag flag) {
   flags_.push_back(std::move(flag));
   return *this;
@@ -67,6 +71,11 @@ Flags& Flags::boolean(std::string name, bool* target, std::string help) {
                 if (parsed) *target = *parsed;
                 return parsed.has_value();
               }});
+}
+
+Flags& Flags::boolean(std::string name, std::optional<bool>* target, std::string help) {
+  return add({std::move(name), true, "", std::move(help),
+              [target](const std::string& value) { return (*target = parse_boolean(value)).has_value(); }});
 }
 
 Flags& Flags::text(std::string name, std::string* target, std::string value, std::string help) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,7 @@ class Flags {
   // Each names a flag, where its value goes and what help says of it; an empty help text hides the flag. `value` names
   // the value in the help text. The targets outlive parse().
   Flags& boolean(std::string name, bool* target, std::string help);
+  Flags& boolean(std::string name, std::optional<bool>* target, std::string help);
   Flags& text(std::string name, std::string* target, std::string value, std::string help);
   // Refuses an empty value, as from a variable that a script has not set.
   Flags& nonempty(std::string name, std::string* target, std::string value, std::string help);
@@ -44,6 +46,9 @@ class Flags {
 
   // Where relative paths of the command line start, once the program has changed to another directory.
   static void set_origin(std::string directory);
+
+  // Returns a path of the command line, as the working directory is now.
+  static std::string placed_path(const std::string& path);
 
   // Gives the arguments that are no flags, or what is wrong. -help and -h set wants_help().
   Result<Arguments, std::string> parse(const Arguments& arguments);

@@ -30,6 +30,13 @@ void describe(Fields& fields, RestoredCopy& copy) {
   fields.optional("new", copy.is_new);
 }
 
+void describe(Fields& fields, ImportedData& data) {
+  fields.always("owner", data.owner);
+  fields.optional("keep_owners", data.keeps_owners);
+  fields.optional("file_mode", data.file_mode);
+  fields.optional("folder_mode", data.folder_mode);
+}
+
 void describe(Fields& fields, DataRequest& request) {
   describe_kind(fields, request.kind);
   fields.required("app", request.app);
@@ -46,6 +53,7 @@ void describe(Fields& fields, DataRequest& request) {
   fields.optional("target", request.target);
   fields.optional("instances", request.instances);
   fields.optional("copies", request.copies);
+  fields.optional("imported", request.imported);
   describe(fields, request.scope);
   describe(fields, request.origin);
   if (fields.is_reading() && request.kind == DataJobKind::kRestore && !request.source)

@@ -26,6 +26,15 @@ struct RestoredCopy {
   bool operator==(const RestoredCopy&) const = default;
 };
 
+// An operator's dump or folder, which a restore takes in place of a backup. It is at the root of its snapshot.
+struct ImportedData {
+  std::string owner = {};      // "UID:GID"; empty for that of the volume's own folder
+  bool keeps_owners = false;   // `owner` is only for that folder
+  std::string file_mode = {};  // these two are octal; empty keeps the modes
+  std::string folder_mode = {};
+  bool operator==(const ImportedData&) const = default;
+};
+
 struct DataRequest {
   DataJobKind kind = DataJobKind::kOther;
   std::string app;
@@ -46,6 +55,7 @@ struct DataRequest {
   std::set<std::string> instances = {};                  // a deletion: whose copies
   std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
   RestoreScope scope = {};                               // `source` and `copies` have nothing else
+  std::optional<ImportedData> imported = {};             // then `source` is no backup
   bool operator==(const DataRequest&) const = default;
 };
 

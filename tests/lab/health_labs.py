@@ -5,20 +5,11 @@ import json
 import subprocess
 import time
 
-import first_cluster
 import lab
 import swarm
 from polling import until
 
 NOTICE_SECONDS = 120
-
-
-class FirstClusters(first_cluster.FirstClusterCase):
-    def test_as_an_administrator_without_the_wait(self) -> None:
-        self.follow_the_readme(waits=False)
-
-    def test_with_the_printed_policy(self) -> None:
-        self.follow_the_readme(with_policy=True)
 
 
 class Noticing(lab.LabCase):

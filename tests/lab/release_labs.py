@@ -8,11 +8,12 @@ import tempfile
 import unittest.mock
 
 import first_cluster
+import guide
 import lab
 import world
 
 
-class Installed(first_cluster.FirstClusterCase):
+class Installed(guide.GuideCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="installed-")))
         (package,) = pathlib.Path(os.environ["TERRACE_TEST_PACKAGES"]).glob("terrace_*_amd64.deb")
@@ -29,11 +30,11 @@ class Installed(first_cluster.FirstClusterCase):
             for mark in "BIND_NOW", "GNU_RELRO", r"Flags:.* PIE", "__stack_chk_fail", r"__\w+_chk@", "glibcxx_assert":
                 self.assertRegex(headers, mark, program)
 
-    def test_the_first_cluster_on_the_free_plan_with_the_printed_policy(self) -> None:
+    def test_the_guide_on_the_free_plan_with_the_printed_policy(self) -> None:
         self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.root / "usr/bin/terrace")))
         path = f"{self.root}/terraced.tar.gz:{os.environ['PATH']}"  # the lab's nodes run the packaged agent
         self.enterContext(unittest.mock.patch.dict(os.environ, PATH=path))
-        self.follow_the_readme("-free-plan", with_policy=True)
+        self.follow_the_guide("-free-plan")
 
 
 class Cloned(first_cluster.FirstClusterCase):
@@ -50,7 +51,7 @@ class Cloned(first_cluster.FirstClusterCase):
     def test_the_life_of_the_first_cluster(self) -> None:
         self.enterContext(unittest.mock.patch.object(lab, "TERRACE", os.fspath(self.prefix / "bin/terrace")))
         self.enterContext(unittest.mock.patch.dict(os.environ, PATH=f"{self.prefix}/bin:{os.environ['PATH']}"))
-        self.follow_the_readme()
+        self.follow_the_steps()
 
 
 def is_elf(path: pathlib.Path) -> bool:

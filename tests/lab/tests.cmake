@@ -14,7 +14,7 @@ set(quick_class Cloned)
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
   Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys Drill)
 # These start last, so that no long case runs alone at the end.
-set(short_classes DebiansVersions Installed Rolling)
+set(short_classes DebiansVersions Rolling)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
 set(idle_classes Silence KeepingData BadUpdate)
 # These emulate processors, and take two slots.

@@ -48,14 +48,3 @@ variable "admiral_disk_gib" {
     error_message = "admiral_disk_gib must contain whole numbers of GiB."
   }
 }
-
-variable "admiral_load_balancers" {
-  description = "Load balancers in front of the admiral nodes: ci, dockerhub or both. terrace up creates their stacks first. Changes a running cluster: in place."
-  type        = list(string)
-  default     = []
-
-  validation {
-    condition     = alltrue([for name in var.admiral_load_balancers : contains(["ci", "dockerhub"], name)])
-    error_message = "admiral_load_balancers may contain only ci and dockerhub."
-  }
-}

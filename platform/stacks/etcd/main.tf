@@ -45,7 +45,7 @@ module "node_config" {
   architecture     = module.nodes.architecture
   update_channel   = var.update_channel
   cloudinit_bucket = local.cloudinit_bucket
-  registries       = formatlist("dockerhub.%s", compact([var.internal_domain, var.domain]))
+  registries       = contains(var.admiral_load_balancers, "dockerhub") ? formatlist("dockerhub.%s", compact([var.internal_domain, var.domain])) : []
 
   environment = {
     TERRACE_REGION               = var.region

@@ -85,3 +85,14 @@ variable "proxy_image" {
     error_message = "proxy_image must be the name of an image, such as haproxy:3.2-alpine, or null."
   }
 }
+
+variable "optional_stacks" {
+  description = "With a list, terrace up creates only the stacks that the values need, your own, and those named here. It also creates the SSH key and the certificates. With null, terrace up creates all stacks. Changes a running cluster: not at all."
+  type        = list(string)
+  default     = null
+
+  validation {
+    condition     = var.optional_stacks == null ? true : length(setsubtract(var.optional_stacks, ["admiral", "cloudtrail", "efs", "elb-ci", "elb-dockerhub"])) == 0
+    error_message = "optional_stacks may contain only admiral, cloudtrail, efs, elb-ci and elb-dockerhub."
+  }
+}

@@ -73,6 +73,11 @@ constexpr Advice kAdvice[] = {
      "CreateLoadBalancer"},
     {"OptInRequired", kMarketplaceImage, "*", "marketplace"},
 
+    {"EntityAlreadyExists",
+     "An account has one identity provider for each URL, and others may use this one. In a cluster, set "
+     "github_provider = false in cluster.tfvars. Elsewhere, read the provider with a data source.",
+     "CreateOpenIDConnectProvider"},
+
     // Permissions and credentials.
     {"AuthFailure", "The account may not use this image. Choose another one, or ask its owner to share it.", "*",
      "not authorized for image"},

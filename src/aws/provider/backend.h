@@ -44,6 +44,7 @@ class Backend {
         files_(files) {}
 
   Client& client() { return connection_->session->client(); }
+  CredentialsProvider& credentials() { return connection_->session->credentials(); }
   Batches& batches() { return connection_->batches; }
   YoungObjects& young() { return connection_->young; }
   operator S3Caller() { return {client(), &young()}; }

@@ -9,19 +9,24 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/saved_plans.h"
 #include "cli/run/cluster/health_wait.h"
+#include "cli/run/cluster/passphrase.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/signals.h"
 #include "cli/run/stacks/cluster_run.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/state_view.h"
+#include "cluster/account/listed_applications.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/may_change.h"
 #include "cluster/run/cluster_plan.h"
+#include "cluster/run/first_run.h"
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
 #include "cluster/run/stack_import.h"
 #include "cluster/run/state_checks.h"
+#include "cluster/state_values.h"
 #include "cluster/states/moved_states.h"
 #include "cluster/value_checks.h"
 #include "cluster/values.h"
@@ -40,7 +45,8 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
                             fmt::format("A saved plan names its stacks itself. To apply it, run:\n\n  terrace apply {}",
                                         shell_word(name)));
   }
-  if (!run.find(names, flags.destroy) || show_refusal(context, flags, access.values().unused)) return false;
+  const bool is_found = flags.destroy || flags.refresh_only ? run.find(names, flags.destroy) : run.find_wanted(names);
+  if (!is_found || show_refusal(context, flags, access.values().unused)) return false;
   std::vector<SourceFilePtr> sources;
   if (show_refusal(context, flags,
                    cluster::check_values(context.files, access.stacks(), run.selected(), context.environment.all(),
@@ -86,6 +92,31 @@ struct Applied {
   bool has_failed = false;                 // the apply itself failed, and was not interrupted
 };
 
+int fail_before_plan(Context& context, const RunFlags& flags, const Error& error) {
+  if (error.code == Error::kShown || error.code == Error::kInterrupted) return context.fail(error);
+  Diagnostics diagnostics;
+  diagnostics.error(error.message, error.detail);
+  show_refusal(context, flags, diagnostics);
+  return 1;
+}
+
+// The last lines of `up` in a directory whose values choose the stacks.
+void show_next_steps(Context& context, ClusterAccess& access) {
+  const auto applied = [&](const std::string& stack) {
+    return access.has_stack(stack) ? access.root_state(stack).read().value_or(state::State()) : state::State();
+  };
+  if (!context.check(access.connect())) return;
+  const state::State https = applied("https");
+  context.print(tasks_text(
+      context, cluster::operator_tasks(access, applied("route53"), https, cluster::resolver_for(access.aws()))));
+  if (applied("worker").resources.empty()) return;
+  const std::vector<cluster::ListedEntry> apps = cluster::listed_entries(access.values());
+  if (!cluster::objects_of_type(https, "aws_lb").empty())
+    context.print(fmt::format("\nApplications get addresses such as https://{}.{}/",
+                              apps.empty() ? "NAME" : apps.front().name, access.values().text("domain")));
+  context.print(context.style("\n[bold]Next:[reset]") + " terrace apps deploy FOLDER\n");
+}
+
 int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, const Arguments& names, Listing listing,
               Applied& applied) {
   Signals signals(context);
@@ -94,13 +125,20 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   if (show_refusal(context, flags, cluster::check_states_are_shared(access, run.selected(), Severity::kError)) ||
       !context.check(access.check_session_lock()))
     return 1;
+  const bool is_guided = run.is_guided();
+  cluster::FirstRun first(access, run.selected(),
+                          {is_guided && !flags.skips_checks, is_guided || flags.creates_key, is_guided},
+                          [&](bool is_new) { return ask_passphrase(context, is_new); });
+  if (const Status<> prepared = first.before_plan(); !prepared.ok())
+    return fail_before_plan(context, flags, prepared.error());
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
   std::optional<cluster::ClusterLock> lock;
   if (code == 0 && run.has_changes() &&
       (!run.makes_nothing_twice() || !run.keeps_protected_objects() || !run.lock_cluster(lock, running_command()) ||
-       !run.show_node_changes() || !run.approved()))
+       !run.show_node_changes() || !run.approved() || !run.check(first.after_approval())))
     code = 1;
+  if (code == 0 && flags.on_approval && !run.check(flags.on_approval())) code = 1;
   const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
   // Without changes, it still saves what the refresh has found.
   if (applies && !run.has_changes() && cluster::has_shared_states(access.stacks()) &&
@@ -144,17 +182,23 @@ int up_command(Context& context, const Arguments& arguments) {
       "up [options] [STACK...|existing|all]",
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
       "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
-      "the swarm has formed. After an interruption, run the same command again to continue.");
+      "the swarm has formed. After an interruption, run the same command again to continue.\n\nWithout a name, it "
+      "takes all stacks. If cluster.tfvars sets "
+      "optional_stacks, it takes only those that the values need, and those that exist. It then also checks the "
+      "account "
+      "for new stacks, and creates the SSH key and the certificates of a new cluster.");
   run.add_to(flags, false, true);
+  flags.boolean("create-key", &run.creates_key, "Create the SSH key of a new cluster, also without optional_stacks.");
+  flags.boolean("skip-checks", &run.skips_checks, "Don't check the account first.");
   run.add_data_loss_to(flags);
   flags.boolean("roll", &run.roll,
                 "After the apply, replace the nodes that run with an older image, launch template or configuration, as "
                 "\"terrace roll\" does.");
   flags.boolean("no-wait", &no_wait, "Don't wait until the cluster works. This overrides -wait.");
   flags.boolean("wait", &wait, "Wait even if the endpoint is an emulator, where instances usually don't boot.");
-  flags.duration(
-      "timeout", &timeout, "DURATION",
-      "How long to wait until the cluster works; 15m by default. Also limits the wait for each group's instances.");
+  flags.duration("timeout", &timeout, "DURATION",
+                 "How long to wait until the cluster works; 15m by default. Also limits the wait for each group's "
+                 "instances, and on a terminal that for your DNS records.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (timeout != kNotGiven) context.timeout = timeout;
@@ -162,13 +206,20 @@ int up_command(Context& context, const Arguments& arguments) {
     return context.fail("Invalid value for -timeout", "-timeout must not be negative.");
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   if (run.destroy) return apply_stacks(context, run, rest, Listing::kCompact);
+  run.is_up = !run.refresh_only;
+  if (context.terminal.input_is_terminal() && !no_wait && !run.json)
+    run.dns_timeout = context.timeout.value_or(std::chrono::minutes(30));
   ClusterAccess access(context, run.json);
   Applied applied;
-  const int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
-  if (no_wait || run.refresh_only || (code != 0 && !applied.has_failed)) return code;
+  int code = apply_and_roll(context, access, run, rest, Listing::kCompact, applied);
+  if (run.refresh_only || (code != 0 && (no_wait || !applied.has_failed))) return code;
   const HealthWait options{applied.stacks, context.timeout.value_or(std::chrono::minutes(15)), wait, run.json};
-  if (code == 0) return wait_for_cluster(context, access, options);
-  show_missing_nodes(context, access, options);
+  if (code != 0) {
+    show_missing_nodes(context, access, options);
+    return code;
+  }
+  if (!no_wait) code = wait_for_cluster(context, access, options);
+  if (code == 0 && !run.json && cluster::chooses_stacks(access.values())) show_next_steps(context, access);
   return code;
 }
 

@@ -11,8 +11,8 @@ namespace terrace::cli {
 bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, const RunFlags& flags,
                    const Arguments& names);
 
-// Plan or apply the named stacks and their dependencies. No name, or "all", selects every stack. apply_stacks() also
-// runs destroy and refresh.
+// Plan or apply the named stacks and their dependencies. No name selects the stacks that the cluster uses, and "all"
+// every stack. apply_stacks() also runs destroy and refresh.
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names);
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing = Listing::kFull);
 // Destroys the named stacks, after the stacks that depend on them. With `force`, also destroys protected objects.

@@ -1,6 +1,7 @@
 // The flags that plan, apply, destroy and refresh share.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,12 @@ struct RunFlags : cluster::PlanFlags {
   std::string html;         // the file of -html
   std::string generated;    // the file of -generate-config-out
   bool is_destroy = false;  // the command is `destroy` or `down`, whose name says that it deletes data
+  // These four are for `up`, which does more in a directory whose values choose the stacks.
+  bool is_up = false;
+  bool creates_key = false;  // also in another directory
+  bool skips_checks = false;
+  Duration dns_timeout{0};
+  std::function<Status<>()> on_approval;  // may be empty
   std::string state;
   std::string state_out;
   std::string backup;

@@ -18,6 +18,7 @@
 #include "cluster/account/doctor_capacity.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/data_requests.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/images.h"
 #include "cluster/names/domains.h"
 #include "lang/members.h"
@@ -578,7 +579,8 @@ class Examination {
 
   Task<void> applications() {
     if (!stacks_.contains(kApplicationsStack)) co_return;
-    if (std::ranges::any_of(listed_entries(values_), &ListedEntry::has_database) && !created_.contains("rds"))
+    if (std::ranges::any_of(listed_entries(values_), &ListedEntry::has_database) && !created_.contains("rds") &&
+        !(chooses_stacks(values_) && stacks_.contains("rds")))
       found(Finding::Level::kWarning, "database",
             "an application has database = true, and the stack rds does not exist yet",
             "Run \"terrace up rds\" before its first deploy.");

@@ -9,7 +9,7 @@
 #include "aws/provider/table.h"
 #include "base/build_info.h"
 #include "base/json_fields.h"
-#include "cluster/directory/new_cluster.h"
+#include "cluster/directory/wanted_stacks.h"
 
 namespace terrace::cluster {
 
@@ -202,12 +202,6 @@ Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std
   result.diagnostics.append(std::move(statements.diagnostics));
   result.value = document(std::move(statements.value));
   return result;
-}
-
-bool is_platform_stack(const std::string& name) {
-  return std::ranges::any_of(platform_files(), [prefix = "stacks/" + name + "/"](const EmbeddedFile& file) {
-    return std::string_view(file.path).starts_with(prefix);
-  });
 }
 
 std::size_t policy_size(const OrderedJson& policy) {

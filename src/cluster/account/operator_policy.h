@@ -24,9 +24,6 @@ inline constexpr std::size_t kManagedPolicyLimit = 6144;
 Checked<OrderedJson> operator_policy(const stacks::StackGraph& stacks, const std::vector<std::string>& names,
                                      const PolicyNames& policy_names, Powers powers);
 
-// Returns whether the platform has a stack of this name. terrace knows the names of its resources.
-bool is_platform_stack(const std::string& name);
-
 // Characters as AWS counts them.
 std::size_t policy_size(const OrderedJson& policy);
 

@@ -10,7 +10,6 @@
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
 #include "compose/stack.h"
-#include "compose/syntax.h"
 #include "node/apps/deploy/admission.h"
 #include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
@@ -20,6 +19,10 @@
 namespace terrace::cluster {
 
 namespace {
+
+constexpr const char* kDatabaseAdvice =
+    " For a database on RDS instead, set database = true for the application in cluster.tfvars, and run \"terrace up "
+    "rds applications\".";
 
 // Returns nullopt for a version that is missing or damaged.
 Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std::string& app,
@@ -68,7 +71,6 @@ class DeployChecks {
 
   Status<> run() {
     TRY(check_scales());
-    TRY(check_repository());
     // The swarm leader repeats this check. It alone makes it if the credentials may not read the settings.
     if (apps_.settings())
       TRY(checked(node::check_listed(app_.name, app_.package.composition, apps_.listed(app_.name))));
@@ -85,21 +87,6 @@ class DeployChecks {
   }
 
  private:
-  // An application that is not listed has no login for the cluster's repositories, and no database.
-  Status<> check_repository() const {
-    if (!apps_.settings() || apps_.listed(app_.name) != nullptr || plan_.running) return {};
-    for (const auto& [name, service] : object_at(app_.package.composition.document, "services").items()) {
-      for (const auto& [owner, listed] : apps_.settings()->applications) {
-        if (compose::repository_of(text_at(service, "image")) == listed.repository &&
-            !TRY(has_login(apps_, listed.repository, true)))
-          return refuse(
-              fmt::format("{} can't pull the image of the application {}", name, owner),
-              fmt::format("{} is not listed. If this is the project of {}, add -name={}.", app_.name, owner, owner));
-      }
-    }
-    return {};
-  }
-
   Status<> check_agents() {
     if (report_.time.empty()) return {};
     const node::Composition& composition = app_.package.composition;
@@ -242,7 +229,8 @@ class DeployChecks {
     for (const std::string& key : keys) {
       if (stored.ok() && !stored->contains(key))
         return refuse(fmt::format("{} has no secret {}", app_.name, key),
-                      fmt::format("Set it with \"terrace apps secret set {} {}\".", app_.name, key));
+                      fmt::format("Set it with \"terrace apps secret set {} {}\".{}", app_.name, key,
+                                  key == node::kDatabaseSecret ? kDatabaseAdvice : ""));
     }
     return {};
   }

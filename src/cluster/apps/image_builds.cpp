@@ -57,17 +57,6 @@ Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, 
   return true;
 }
 
-Status<> require_repository(const Apps& apps, const std::string& app) {
-  if (apps.listed(app) != nullptr) return {};
-  if (!apps.settings())
-    return refuse("These credentials can't build images",
-                  "They may not read the cluster's settings. Use an operator's, or a deploy role.");
-  return refuse(fmt::format("{} has no repository for its images", app),
-                fmt::format("Add this entry to applications in cluster.tfvars, and run \"terrace up applications\":\n\n"
-                            "  applications = {{\n    {} = {{}}\n  }}",
-                            app));
-}
-
 // Older agents don't report the architectures. The workers' instance types also tell them.
 Result<std::set<std::string>> worker_platforms(const Apps& apps, const AppsReport& report) {
   std::set<std::string> names = apps.is_recent(report) ? report.architectures : std::set<std::string>();
@@ -110,8 +99,11 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
     if (build.problem) return refused(*build.problem);
     plan.builds.insert(service);
   }
+  return {};
+}
+
+Status<> use_running_images(const Apps& apps, DeployPlan& plan) {
   if (plan.builds.empty()) return {};
-  TRY(require_repository(apps, plan.app.name));
   PinnedImages images;
   for (const std::string& service : plan.builds) {
     const std::string built = built_image(apps, plan, service);

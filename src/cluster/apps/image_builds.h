@@ -14,8 +14,10 @@ struct BuildOptions {
   std::set<std::string> platforms;  // empty for those of the workers
 };
 
-// Sets DeployPlan::builds. Until they are built, those services have the image that they run now.
+// Sets DeployPlan::builds.
 Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan);
+// Until they are built, those services have the image that they run now. The application must be listed.
+Status<> use_running_images(const Apps& apps, DeployPlan& plan);
 
 // Changes nothing but the application's repository.
 Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan);

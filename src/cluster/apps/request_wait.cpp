@@ -137,7 +137,6 @@ class RequestWait {
 
 void report_success(Reporter& reporter, const AppReport& app) {
   reporter.say(fmt::format("{} runs version {}: {} of {} tasks.", app.name, app.version, app.running(), app.desired()));
-  for (const std::string& host : app.hosts()) reporter.say(fmt::format("Its address: https://{}/", host));
   for (const std::string& sentence : overrides_of(app)) reporter.say(sentence);
   std::set<std::string> warnings;
   for (const ServiceView& each : app.services) {
@@ -159,6 +158,7 @@ void report_success(Reporter& reporter, const AppReport& app) {
     warnings.insert(fmt::format(
         "Its requests get the maintenance page. To end that, run \"terrace apps maintenance {} off\".", app.name));
   for (const std::string& warning : warnings) reporter.caution(warning);
+  for (const std::string& host : app.hosts()) reporter.say(fmt::format("Its address: https://{}/", host));
 }
 
 std::string state_after_failure(const AppReport& app, const std::string& secret) {

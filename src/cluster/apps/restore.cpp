@@ -68,7 +68,8 @@ class Restore {
         TRY(named_backups(TRY(list_backups(apps_, source_.bucket(), options_.app)), options_));
     report_ = TRY(data_report(apps_, true));
     TRY(choose_backup(backups));
-    const std::string running = TRY(running_job());
+    const RestoreIdentity identity{target_, backup_.id, options_.scope};
+    const std::string running = TRY(running_restore(apps_.reporter, report_.data.value(), identity));
     RequestedRestore requested{running};
     if (options_.scope.is_whole() || target_ == options_.app) requested.undo = options_.scope;
     if (!running.empty() && !options_.takes_secrets) return requested;
@@ -85,7 +86,7 @@ class Restore {
     DataRequest request{.kind = DataJobKind::kRestore,
                         .app = target_,
                         .source = backup_,
-                        .skips_backup = options_.skips_backup || options_.scope.is_for_lost,
+                        .skips_backup = options_.consent.skips_backup || options_.scope.is_for_lost,
                         .copies = copies_,
                         .scope = options_.scope};
     node::narrow_restore(request, present_.volumes);
@@ -97,7 +98,8 @@ class Restore {
     if (password_.is_unsealed) TRY(import_password());
     if (!knows_copies()) request.copies.reset();
     if (deployed() == nullptr) TRY(store_application(request));
-    requested.job = TRY(request_data_job(cluster_, std::move(request), job_id()));
+    requested.job =
+        TRY(request_data_job(cluster_, std::move(request), restore_job_id(cluster_, report_.data.value(), identity)));
     return requested;
   }
 
@@ -139,37 +141,6 @@ class Restore {
     if (options_.from.empty() && std::ranges::any_of(data.problems, is_failed_check))
       report_restores(apps_, data, options_.app);
     return {};
-  }
-
-  // Returns the ID of the job that does the same restore, or an empty string.
-  Result<std::string> running_job() const {
-    for (const DataJobReport& job : report_.data.value().jobs) {
-      if (job.app != target_ || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
-      const std::string doing =
-          fmt::format("{} is being restored from {}{}", target_, job.source, node::scope_options(job.scope));
-      if (job.source != backup_.id || job.scope != options_.scope) {
-        if (!job.is_starting)
-          return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place.");
-        apps_.reporter.say(doing + ". That data is in place, and this restore replaces it.");
-        continue;
-      }
-      apps_.reporter.say(fmt::format("{} is already being restored from {}.", target_, job.source));
-      return job.id;
-    }
-    return std::string();
-  }
-
-  // A command that is repeated before the leader has reported its job gets the same ID, and so no second restore.
-  std::string job_id() const {
-    std::string previous;
-    for (const DataJobReport& job : report_.data.value().jobs) {
-      if (job.app == target_ && job.kind == DataJobKind::kRestore) previous = job.id;
-    }
-    // The leader forgets a job after two hours, and its ID must not come again.
-    const auto hour = std::chrono::floor<std::chrono::hours>(cluster_.aws_time()).count();
-    return short_hash(
-               fmt::format("{} {} {} {}{}", target_, backup_.id, previous, hour, node::scope_options(options_.scope)))
-        .substr(0, 8);
   }
 
   Status<> check_target() const {
@@ -264,18 +235,12 @@ class Restore {
     if (!replaced.empty()) reporter.say("This restores:\n  " + joined(replaced, "\n  "));
     const bool overwrites = overwritten_parts().has_value();
     if (overwrites)
-      reporter.say(options_.skips_backup ? "Their present data is lost." : "Their present data is backed up first.");
+      reporter.say(options_.consent.skips_backup ? "Their present data is lost."
+                                                 : "Their present data is backed up first.");
     if (!options_.scope.is_whole()) reporter.say("All other data stays as it is, and may be newer.");
     show_secrets();
-    if (!options_.is_approved)
-      return reporter.confirm({"Restore", fmt::format("Do you really want to restore {}?", target_), "",
-                               options_.skips_backup ? cluster_.values.name : ""});
-    if (!overwrites || !options_.skips_backup || options_.allows_data_loss || !cluster_.values.flag("protect_data"))
-      return {};
-    return refuse("This restore deletes data, which needs -allow-data-loss",
-                  fmt::format("The cluster {} has protect_data = true. Nothing was changed. Leave out -skip-backup, or "
-                              "add -allow-data-loss.",
-                              cluster_.values.name));
+    return confirm_restore(apps_, {"Restore", fmt::format("Do you really want to restore {}?", target_)},
+                           options_.consent, overwrites);
   }
 
   // Returns the present data that the restore replaces, if there is any.
@@ -343,11 +308,7 @@ class Restore {
       const bool is_plain =
           options_.node.empty() && copy.name == node::renamed_volume(copy.source, backup_.app, target_);
       if (!is_plain && !knows_copies()) return agent_too_old("this restore");
-      for (const VolumeReport& each : present_.volumes) {
-        if (each.name == copy.name && (each.app == target_ ? each.is_tied : each.is_used))
-          return refuse("Another application or a global service uses " + copy.name,
-                        "A restore can't stop it. Remove it for the time of the restore.");
-      }
+      TRY(check_stoppable(present_.volumes, target_, copy.name));
     }
     return {};
   }

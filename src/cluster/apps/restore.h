@@ -7,6 +7,7 @@
 
 #include "cluster/apps/backup_access.h"
 #include "cluster/apps/deploy.h"
+#include "cluster/apps/restore_request.h"
 
 namespace terrace::cluster {
 
@@ -19,9 +20,7 @@ struct RestoreOptions {
   CertsFolder certs = {};
   RestoreScope scope = {};
   bool takes_secrets = false;
-  bool skips_backup = false;
-  bool is_approved = false;
-  bool allows_data_loss = false;
+  RestoreConsent consent = {};
 
   const std::string& target() const { return into.empty() ? app : into; }
 };

@@ -11,6 +11,7 @@
 #include "aws/endpoint.h"
 #include "aws/provider/advice.h"
 #include "cluster/directory/platform_record.h"
+#include "cluster/directory/values_file.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
@@ -20,6 +21,8 @@ namespace {
 constexpr std::string_view kClusterFiles = "cluster/";
 constexpr const char* kContainerNetwork = "\"10.240.0.0/13\"";
 constexpr const char* kTlsPolicy = "\"ELBSecurityPolicy-TLS-1-2-2017-01\"";
+// etcd's database has a limit of 2 GiB. The rest is for its log, a defragmentation, a snapshot and a restore.
+constexpr const char* kEtcdDisks = "{ root = 16, docker = 12, data = 16 }";
 constexpr std::size_t kShortestName = 3;  // of a trail
 constexpr std::size_t kLongestName = 22;  // a classic load balancer's is 32, and one is called CLUSTER-dockerhub
 
@@ -133,16 +136,20 @@ std::string filled(std::string text, const Placeholders& values) {
   return text;
 }
 
+Diagnostics check_new_cluster(FileSystem& files, const NewCluster& cluster) {
+  const std::optional<std::string> problem = cluster_name_problem(cluster.name);
+  if (!problem) return check_directory(files, cluster.directory);
+  Diagnostics diagnostics;
+  diagnostics.error(
+      "Invalid cluster name",
+      fmt::format("\"{}\" can't be used as a cluster name. {}. An example of a valid name is \"coreos-cluster\".",
+                  cluster.name, *problem));
+  return diagnostics;
+}
+
 Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewCluster& cluster) {
   Checked<std::vector<std::string>> result;
-  if (std::optional<std::string> problem = cluster_name_problem(cluster.name)) {
-    result.diagnostics.error(
-        "Invalid cluster name",
-        fmt::format("\"{}\" can't be used as a cluster name. {}. An example of a valid name is \"coreos-cluster\".",
-                    cluster.name, *problem));
-    return result;
-  }
-  result.diagnostics = check_directory(files, cluster.directory);
+  result.diagnostics = check_new_cluster(files, cluster);
   if (result.diagnostics.has_errors()) return result;
 
   struct Output {
@@ -170,6 +177,9 @@ Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewClus
   }
   // cluster.tfvars says that the directory is whole, so it is written when all else is.
   std::stable_partition(outputs.begin(), outputs.end(), [](const Output& o) { return o.path != kValuesFile; });
+  std::string& values = outputs.back().content;
+  values = with_value(values, "etcd_disk_gib", kEtcdDisks);
+  for (const auto& [name, expression] : cluster.values) values = with_value(values, name, expression);
   for (const Output& output : outputs) {
     std::string path = join_path(cluster.directory, output.path);
     Status<FileError> made = files.make_directories(directory_of(path));

@@ -1,6 +1,7 @@
 // `terrace new`: writes a cluster directory from the platform that the binary carries.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,6 +26,7 @@ struct NewCluster {
   std::string region;
   std::vector<std::string> allow_ssh_cidrs;  // empty: SSH stays closed
   AgentArchives agents;
+  std::map<std::string, std::string> values = {};  // further expressions for cluster.tfvars, by variable
 };
 
 // What is wrong with a new cluster's name, which AWS gets in the names of buckets, roles, load balancers, databases,
@@ -42,8 +44,11 @@ Result<std::string, std::string> ssh_block(std::string_view text);
 using Placeholders = std::vector<std::pair<std::string, std::string>>;
 std::string filled(std::string text, const Placeholders& values);
 
+// Refuses a wrong name, and a directory that already holds a cluster or anything else.
+Diagnostics check_new_cluster(FileSystem& files, const NewCluster& cluster);
+
 // Writes stacks/, modules/, nodes/ and the cluster's own files, cluster.tfvars last; what an interrupted run left is
-// completed. Refuses a directory that already holds a cluster or anything else. Gives the paths written, relative to
+// completed. Gives the paths written, relative to
 // the directory.
 Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewCluster& cluster);
 

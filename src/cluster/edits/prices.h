@@ -33,7 +33,7 @@ struct Costs {
 Costs monthly_costs(const Values& values, const std::vector<std::string>& names, bool has_certificate,
                     const std::vector<Group>& running = {});
 
-// Returns "These stacks cost about $43 a month (prices of June 2026 in US East, without traffic).", a line for each
+// Returns "These stacks cost about $36 a month (prices of June 2026 in US East, without traffic).", a line for each
 // unused load balancer, and one for unlimited CPU credits. Returns an empty string if the total is zero.
 std::string costs_text(const Costs& costs);
 

@@ -179,7 +179,7 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
   if (!facts.alarm_emails.empty() && facts.has(Part::kAlarms)) judge_alarms(facts, problems);
   for (const CertificateReport& report : facts.certificates) {
     std::optional<CertificateWarning> warning = warning_about(report);
-    if (!warning) continue;
+    if (!warning || (report.name == kSiteCertificate && !facts.uses_site_certificate)) continue;
     const bool stops_etcd = report.name == kEtcdCa && report.state == CertificateState::kExpired;
     problems.push_back({stops_etcd ? Problem::Level::kCritical : Problem::Level::kWarning, HealthArea::kUpkeep,
                         "certificate", std::move(warning->summary), std::move(warning->cause),

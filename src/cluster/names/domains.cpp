@@ -8,6 +8,7 @@
 #include "aws/provider/values.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/state_values.h"
 
 namespace terrace::cluster {
@@ -49,7 +50,7 @@ Task<Finding> examine_zone(aws::Backend& backend, PublicZone zone, Resolver reso
 
 // `own` is the name of the cluster's zone.
 Task<Finding> examine_domain(aws::Backend& backend, PublicDomain domain, std::string own, std::vector<PublicZone> zones,
-                             Resolver resolver) {
+                             Resolver resolver, bool is_guided) {
   // The cluster itself writes the delegation into a parent zone, so that zone is the one to check.
   const std::string existing = domain.zone.empty() ? domain.parent : domain.zone;
   const auto zone = std::ranges::find_if(zones, [&](const PublicZone& each) {
@@ -63,6 +64,7 @@ Task<Finding> examine_domain(aws::Backend& backend, PublicDomain domain, std::st
   if (!existing.empty())
     co_return Finding{Finding::Level::kError, "domain", "the account has no public zone " + existing,
                       "Correct it in cluster.tfvars. If the DNS of the domain is not in Route 53, use \"external\"."};
+  if (is_guided) co_return domain_ok(own + " gets a zone, and \"terrace up\" prints its name servers");
   co_return domain_lacks(
       own + " has no zone yet, so it is not delegated",
       "Run \"terrace up route53\", and delegate the domain to its output name_servers. If the domain "
@@ -169,7 +171,8 @@ Task<std::vector<Finding>> examine_domains(aws::Backend& backend, const Values& 
   std::set<std::string> examined = {kExternalDns};
   for (const PublicDomain& domain : domains) {
     if (zones && examined.insert(domain.zone).second) {
-      Finding finding = co_await examine_domain(backend, domain, domains.front().name, *zones, resolver);
+      Finding finding =
+          co_await examine_domain(backend, domain, domains.front().name, *zones, resolver, chooses_stacks(values));
       findings.push_back(std::move(finding));
     }
     if (resolver && requests_certificate) findings.push_back(caa_finding(domain.name, resolver));

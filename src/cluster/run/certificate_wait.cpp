@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/edits/stack_order.h"
 #include "cluster/names/domains.h"
@@ -58,6 +59,23 @@ Task<Diagnostics> check_certificate_wait(Directory& directory, const state::Stat
     diagnostics.warning("The certificate depends on the domain's DNS", text);
   }
   co_return diagnostics;
+}
+
+Task<Diagnostics> await_dns(Directory& directory, const state::State& https, Duration timeout) {
+  constexpr int kSecondsPerLookup = 10;
+  Diagnostics checked = co_await check_certificate_wait(directory, https, false);
+  if (!checked.has_errors() || timeout == Duration(0)) co_return checked;
+  const std::string& detail = checked.items().front().detail;
+  directory.reporter.say(
+      fmt::format("\nWaiting up to {} for the DNS. After Ctrl-C, the same command goes on from here.\n{}",
+                  elapsed_text(timeout), detail.substr(0, detail.rfind("\n\n"))));
+  const Duration deadline = directory.loop.clock().monotonic() + timeout;
+  for (int second = 1; checked.has_errors() && directory.loop.clock().monotonic() < deadline; ++second) {
+    co_await directory.loop.sleep(std::chrono::seconds(1));
+    if (!directory.reporter.check_interrupt().ok()) break;
+    if (second % kSecondsPerLookup == 0) checked = co_await check_certificate_wait(directory, https, false);
+  }
+  co_return checked;
 }
 
 }  // namespace terrace::cluster

@@ -15,4 +15,7 @@ std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan);
 // `has_waited`, returns only a warning with all that ACM needs.
 Task<Diagnostics> check_certificate_wait(Directory& directory, const state::State& https, bool has_waited);
 
+// Repeats that check until it has no error, the time is over, or the operator interrupts.
+Task<Diagnostics> await_dns(Directory& directory, const state::State& https, Duration timeout);
+
 }  // namespace terrace::cluster

@@ -200,6 +200,8 @@ Status<> add_certificate_facts(Directory& directory, HealthFacts& facts) {
   if (stored && compare_certificates(local, stored) != LocalCopy::kAhead)
     certificates.read_without_keys(stored->certificates);
   facts.certificates = certificates.reports();
+  const auto may_exist = [&](const char* stack) { return directory.was_created(stack) || !directory.can_read(stack); };
+  facts.uses_site_certificate = may_exist("elb-ci") || may_exist("elb-dockerhub");
   return {};
 }
 

@@ -91,7 +91,8 @@ class StacksRun : public providers::SiblingOutputs {
   std::map<std::string, std::unique_ptr<StackRun>> runs_;
   Diagnostics refusal_;
   bool is_saved_plan_ = false;
-  Losses losses_;  // that the operator has approved
+  Duration dns_timeout_{0};  // how long the stack https waits for the operator's records
+  Losses losses_;            // that the operator has approved
 
  private:
   Task<void> plan_one(std::string name, std::string operation);

@@ -200,7 +200,7 @@ Task<bool> StacksRun::request_certificate(std::string name, StackRun& run) {
   options.held.flip();
   const bool requested = co_await run_steps(name, std::move(options));
   if (!requested) co_return false;
-  const Diagnostics checked = co_await check_certificate_wait(directory_, run.operation->session().state(), false);
+  const Diagnostics checked = co_await await_dns(directory_, run.operation->session().state(), dns_timeout_);
   tell(name, checked);
   if (!checked.has_errors()) co_return co_await plan_again(name, run);
   run.outcome = counts_text(run) + ", the rest not started. ";

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "cluster/values.h"
+#include "cluster/directory/wanted_stacks.h"
 
 namespace terrace::cluster {
 
@@ -41,7 +41,8 @@ constexpr hours kChangeLasts = 2 * kDay;
 }  // namespace
 
 CertificateOwner certificate_owner(const Values& values) {
-  return {values.name, values.text("domain"), values.text("internal_domain", "cluster.local")};
+  return {values.name, values.text("domain"), values.text("internal_domain", "cluster.local"),
+          asks_for_stack(values, "elb-ci") || asks_for_stack(values, "elb-dockerhub")};
 }
 
 std::vector<std::string> certificate_file_names() {
@@ -136,7 +137,7 @@ Certificates::Certificates(FileSystem& files, const Clock& clock, Random& random
        {"serverAuth", "clientAuth"},
        etcd_names(owner_.internal_domain)},
       {"etcd-client", "etcd client", kEtcdCa, "etcd-client", leaf, 30 * kDay, std::nullopt, {"clientAuth"}, {}},
-      {"site",
+      {kSiteCertificate,
        "for the load balancers",
        kRootCa,
        owner_.domain.empty() ? owner_.internal_domain : owner_.domain,
@@ -146,6 +147,7 @@ Certificates::Certificates(FileSystem& files, const Clock& clock, Random& random
        {"serverAuth"},
        site_names(owner_)},
   };
+  if (!owner_.wants_site && !files_.exists(join_path(kCertificateFolder, "site.pem"))) plans_.pop_back();
   for (const Plan& plan : plans_) {
     CertificateReport report;
     report.name = plan.name;

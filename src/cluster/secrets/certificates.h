@@ -21,12 +21,17 @@ namespace terrace::cluster {
 inline constexpr const char* kCertificateFolder = "certs";
 inline constexpr const char* kRootCa = "rootCA";
 inline constexpr const char* kEtcdCa = "etcd-ca";
+inline constexpr const char* kSiteCertificate = "site";
+// Where `terrace up` leaves a passphrase that it has made up, from the cluster directory.
+inline constexpr const char* kPassphraseFile = "keys/ca-passphrase.key";
+inline constexpr const char* kPassphraseVariable = "TERRACE_CA_PASSPHRASE";
 
 // What the certificates are made for.
 struct CertificateOwner {
   std::string cluster;
   std::string domain;                             // of the site; empty where the cluster has none
   std::string internal_domain = "cluster.local";  // of names inside of the cluster
+  bool wants_site = true;                         // a load balancer may serve site.pem
 };
 
 struct Values;

@@ -132,8 +132,7 @@ Status<> ClusterCertificates::download() {
 // Runs before the etcd CA is published: of two operators, only the one who stores first publishes.
 Status<> ClusterCertificates::store() {
   if (!directory_.was_created("s3")) {
-    directory_.reporter.say(
-        "The certificates are not stored in the config bucket, which does not exist yet. \"terrace up\" stores them.");
+    directory_.reporter.say("\"terrace up\" stores the certificates once it has created the config bucket.");
     return {};
   }
   local_ = TRY(on_disk("Cannot read a certificate", read_local_certificates(directory_.files)));

@@ -82,30 +82,8 @@ Result<std::string> new_private_key(Directory& directory, const KeyPlaces& place
   return pki::openssh_private(*key, name, directory.random);
 }
 
-}  // namespace
-
-std::optional<std::string> KeyPlaces::half() const {
-  return local ? pki::openssh_public_half(*local) : std::nullopt;
-}
-
-Result<KeyPlaces> find_ssh_key(Directory& directory) {
-  TRY(directory.connect());
-  const std::string& name = directory.values().name;
-  KeyPlaces places;
-  Result<std::string, FileError> text = directory.files.read(key_path(name));
-  if (text || !text.error().not_found()) places.local = TRY(on_disk("Cannot read the private key", std::move(text)));
-  places.pair = TRY(directory.query("Reading key pairs", read_key_pair(directory.aws(), name)));
-  if (!directory.was_created("s3")) return places;
-  const std::optional<StoredObject> object = TRY(directory.query(
-      "Reading the stored key", aws::read_object(directory.aws(), directory.bucket("config"), stored_key_name(name))));
-  if (object) places.stored = object->body;
-  return places;
-}
-
-Result<KeyPlaces> create_ssh_key(Directory& directory) {
-  TRY(may_change(directory));
-  ClusterLock lock(directory.cluster(), directory.reporter);
-  TRY(lock.acquire("keys create"));
+// Writes what keys/ lacks, and fails unless all places have the same key or none.
+Result<KeyPlaces> complete_local_key(Directory& directory) {
   const std::string& name = directory.values().name;
   KeyPlaces places = TRY(find_ssh_key(directory));
   if (!places.local) {
@@ -131,15 +109,56 @@ Result<KeyPlaces> create_ssh_key(Directory& directory) {
                     "delete both keys and the key pair, run \"terrace keys delete\".",
                     key_path(name), directory.bucket("config"), stored_key_name(name)));
   if (!directory.files.exists(key_path(name) + ".pub")) TRY(write_public_key(directory, *half));
-  if (!places.pair) places.pair = TRY(import_key_pair(directory, *half));
+  return places;
+}
+
+}  // namespace
+
+std::optional<std::string> KeyPlaces::half() const {
+  return local ? pki::openssh_public_half(*local) : std::nullopt;
+}
+
+Result<KeyPlaces> find_ssh_key(Directory& directory) {
+  TRY(directory.connect());
+  const std::string& name = directory.values().name;
+  KeyPlaces places;
+  Result<std::string, FileError> text = directory.files.read(key_path(name));
+  if (text || !text.error().not_found()) places.local = TRY(on_disk("Cannot read the private key", std::move(text)));
+  places.pair = TRY(directory.query("Reading key pairs", read_key_pair(directory.aws(), name)));
+  if (!directory.was_created("s3")) return places;
+  const std::optional<StoredObject> object = TRY(directory.query(
+      "Reading the stored key", aws::read_object(directory.aws(), directory.bucket("config"), stored_key_name(name))));
+  if (object) places.stored = object->body;
+  return places;
+}
+
+Result<KeyPlaces> create_ssh_key(Directory& directory) {
+  TRY(may_change(directory));
+  ClusterLock lock(directory.cluster(), directory.reporter);
+  TRY(lock.acquire("keys create"));
+  KeyPlaces places = TRY(complete_local_key(directory));
+  const std::string half = places.half().value();
+  if (!places.pair) places.pair = TRY(import_key_pair(directory, half));
   if (!places.stored) TRY(store_private_key(directory, places));
   if (directory.has_variable("SSH_AUTH_SOCK"))
     TRY(run_ssh_add(directory));
   else
     directory.reporter.say("The key was not added to an ssh-agent: none is running (SSH_AUTH_SOCK is not set).");
-  directory.reporter.say(pki::openssh_sha256(*half) +
+  directory.reporter.say(pki::openssh_sha256(half) +
                          " is ready. Nodes launched after the next \"terrace up\" accept it.");
   return places;
+}
+
+Status<> write_ssh_key(Directory& directory) {
+  TRY(complete_local_key(directory));
+  return {};
+}
+
+Status<> import_ssh_key(Directory& directory) {
+  const KeyPlaces places = TRY(find_ssh_key(directory));
+  if (const std::optional<std::string> half = places.half(); half && !places.pair)
+    TRY(import_key_pair(directory, *half));
+  return {};
 }
 
 Status<> delete_ssh_key(Directory& directory, bool is_approved) {

@@ -25,6 +25,9 @@ struct KeyPlaces {
 Result<KeyPlaces> find_ssh_key(Directory& directory);
 // Leaves every step alone that is done already, so that an interrupted run goes on.
 Result<KeyPlaces> create_ssh_key(Directory& directory);
+// The two halves of that for `terrace up`, which stores the key itself. The first only writes to keys/.
+Status<> write_ssh_key(Directory& directory);
+Status<> import_ssh_key(Directory& directory);
 Status<> delete_ssh_key(Directory& directory, bool is_approved);
 Status<> add_ssh_key_to_agent(Directory& directory);
 Status<> fetch_ssh_key(Directory& directory);

@@ -9,9 +9,10 @@ import unittest
 import documents
 
 README, GUIDE = "README.md", "docs/getting-started.md"
-PAGES = (README, GUIDE, "docs/applications.md", "docs/operations.md")
+PAGES = (README, GUIDE, "docs/applications.md", "docs/operations.md", "docs/moving-in.md")
 # These build, test or install terrace itself, so no test can run them. The class Installation checks their text.
-NOT_RUN = {(README, "Try it"), (README, "Install"), (GUIDE, "On a Mac")}
+# The README's first site is the guide's.
+NOT_RUN = {(README, "Try it"), (README, "A first site"), (README, "Install"), (GUIDE, "On a Mac")}
 
 
 def read(path: str) -> str:
@@ -46,22 +47,16 @@ class Blocks(unittest.TestCase):
 
 
 class FirstSteps(unittest.TestCase):
-    def setUp(self) -> None:
-        self.steps = commands(README, ("A first cluster", 0))
+    def test_the_readme_has_the_guides_commands(self) -> None:
+        self.assertEqual(commands(README, "A first site"), commands(GUIDE, "4. The cluster and the site"))
 
-    def test_the_guide(self) -> None:
-        guide = [line for block in documents.blocks(GUIDE) if block.is_command for line in lines(block.script)]
-        self.assertEqual(guide[guide.index(self.steps[0]):][:len(self.steps)], self.steps)
-
-    def test_the_clusters_readme(self) -> None:
-        self.assertEqual(commands("platform/cluster/README.md", "Create the cluster"), self.steps[2:])
-
-    def test_the_output_of_new(self) -> None:
+    def test_a_plain_new_prints_the_steps_of_the_clusters_readme(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="terrace-"))
         # Without the option, terrace would look up this machine's address on the internet.
-        command = [os.environ["TERRACE"], *self.steps[0].split()[1:], "-allow-ssh-cidr=198.51.100.7/32"]
+        command = [os.environ["TERRACE"], "new", "harbor", "-allow-ssh-cidr=198.51.100.7/32"]
         output = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=True).stdout
-        self.assertEqual(lines(output.partition("Next:")[2]), self.steps[1:])
+        steps = commands("platform/cluster/README.md", "Create the cluster")
+        self.assertEqual(lines(output.partition("Next:")[2]), ["cd harbor", *steps])
 
 
 class Installation(unittest.TestCase):

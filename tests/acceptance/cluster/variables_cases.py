@@ -48,7 +48,7 @@ IN_ZONE = ("domain", f'"apps.{ZONE}"')
 CASES = {
     "admiral_disk_gib": DISKS,
     "admiral_instance_type": TYPES,
-    "admiral_load_balancers": values('["dockerhub"]', "[]", '["ci", "dockerhub"]'),
+    "admiral_load_balancers": [*values('["dockerhub"]', '["ci", "dockerhub"]'), Edit("[]", after='["dockerhub"]')],
     "admiral_size": values("{ min = 2, desired = 2, max = 3 }", "{ max = 4 }"),
     "alarm_emails": values('["ops@example.com", "Night@example.org"]'),
     "allow_ssh_cidr": values('["203.0.113.0/24", "192.0.2.1/32"]', "[]", '["198.51.100.7/32", "10.0.0.0/8"]'),
@@ -91,6 +91,7 @@ CASES = {
     "os_version": values(f'"{NEWER_RELEASE}"'),
     "permissions_boundary": values(f'"arn:aws:iam::{world.ACCOUNT}:policy/{BOUNDARY}"'),
     "profile": values(f'"{PROFILE}"'),
+    "optional_stacks": values('["efs"]'),
     "protect_data": values("false"),
     "proxy_image": values('"haproxy:3.2"'),
     "psql_image": values('"postgres:17"'),

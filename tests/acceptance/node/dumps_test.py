@@ -1,60 +1,20 @@
 """Dumps and loads what applications have, with postgres.sh, as the application's login, on each PostgreSQL version."""
 
 import os
-import pathlib
 import subprocess
-import tempfile
 import unittest
 
 import data_scripts
 import missing
+from postgres_case import PostgresCase, prefix
 
 VERSIONS = (15, 16, 17, 18)
-NOBODY = 65534
 PARTLY_LOADED, NOT_TRIED = 70, 71
 SCRATCH = "terrace_trial_1"
 ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, n int); INSERT INTO orders (n) VALUES (1);"
 
 
-def prefix(version: int) -> pathlib.Path:
-    """tools/test-programs installs them."""
-    return (data_scripts.PROGRAMS / ("postgres" if version == 17 else f"postgres-{version}")).resolve().parents[1]
-
-
-class Dumps(unittest.TestCase):
-    version = 17
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.server = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="dumps-")))
-        os.chown(cls.server, NOBODY, NOBODY)
-        cls.control("init", "-o", "--no-sync --auth=trust --username=admin --encoding=UTF8")
-        few_locks = "-c max_connections=10 -c max_locks_per_transaction=10"
-        cls.control("start", "-l", "log", "-o", f"-k {cls.server} -h '' -c fsync=off {few_locks}")
-        cls.addClassCleanup(cls.control, "stop", "-m", "immediate")
-
-    @classmethod
-    def control(cls, *words: str) -> None:
-        command = [prefix(cls.version) / "bin/pg_ctl", "--silent", "--timeout=600", "--pgdata=data", *words]
-        subprocess.run(command, cwd=cls.server, user=NOBODY, group=NOBODY, check=True)
-
-    def setUp(self) -> None:
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dumps-")))
-        self.node = data_scripts.Node(folder, "postgres.sh", self.server)
-        self.sql("CREATE ROLE reports LOGIN", "admin", "postgres")
-        self.addCleanup(self.sql, "DROP ROLE IF EXISTS reports", "admin", "postgres")
-        self.create("shop")
-
-    def create(self, app: str) -> None:
-        script = f"""CREATE ROLE "{app}"; CREATE ROLE "{app}_a" LOGIN IN ROLE "{app}";
-            ALTER ROLE "{app}_a" SET role = '{app}'; CREATE DATABASE "{app}" OWNER "{app}";"""
-        self.sql(script, "admin", "postgres")
-        self.addCleanup(self.sql, f'DROP DATABASE "{app}"; DROP ROLE "{app}_a", "{app}"', "admin", "postgres")
-
-    def sql(self, text: str, user: str = "", app: str = "shop") -> str:
-        psql = [prefix(self.version) / "bin/psql", "-XqAt", "-vON_ERROR_STOP=1", "-h", self.server]
-        return subprocess.check_output([*psql, app, user or f"{app}_a"], input=text, text=True).strip()
-
+class Dumps(PostgresCase):
     def step(self, step: str, app: str = "shop", expect: int = 0, client: int = 0) -> list[str]:
         """Uses the client of postgres_image(). Returns what the warnings are about."""
         client = client or (self.version if step == "dump" else max(self.version, 17))
@@ -125,6 +85,7 @@ class Dumps(unittest.TestCase):
         self.sql(script, "admin")
         self.assertEqual(self.step("dump")[-2:], ["rule _RETURN on view a, table b, table c, table d", "feed"])
         self.sql("DROP VIEW a; DROP TABLE b, d", "admin")
+        self.step("connect", expect=1)
         self.step("load", expect=1)
         self.sql("DROP TABLE c", "admin")
         self.assertIn("feed", self.load_over_later_data())

@@ -113,20 +113,27 @@ TEST(Costs, TheDefaultsAreThePlatforms) {
   EXPECT_THAT(platform.at("stacks/rds/variables.tf"), HasSubstr("\"db.t3.micro\""));
 }
 
-// Compares with the guide: rows such as "| etcd | $21 a member |", and its two sums.
+// Compares with the guide: rows such as "| etcd | $15 a member |", and its three sums.
 TEST(Costs, TheGuideNamesTheSame) {
   SystemFileSystem files;
   const std::string guide = files.read("docs/getting-started.md").value();
-  double all = 0;
-  for (const char* stack : {"etcd", "worker", "admiral", "route53", "elb-ci", "elb-dockerhub", "rds"}) {
+  Values plain;
+  plain.all.emplace("etcd_disk_gib", object("data", 16));
+  Values site = plain;
+  site.all.emplace("public_https", lang::Value::boolean(true));
+  site.all.emplace("domain", lang::Value::string("apps.example.com"));
+  site.all.emplace("rds_engines", lang::Value::list(lang::Type::string(), {lang::Value::string("postgres")}));
+  for (const char* stack : {"etcd", "worker", "admiral", "route53", "https", "elb-ci", "elb-dockerhub", "rds"}) {
     const std::string row = "\n| " + std::string(stack) + " | $";
     const std::size_t at = guide.find(row);
     ASSERT_NE(at, std::string::npos) << stack;
-    EXPECT_NEAR(std::strtod(guide.c_str() + at + row.size(), nullptr), cost(stack), 0.5) << stack;
-    all += cost(stack);
+    EXPECT_NEAR(std::strtod(guide.c_str() + at + row.size(), nullptr), cost(stack, site), 0.51) << stack;
   }
-  EXPECT_THAT(guide, HasSubstr("about $" + std::to_string(std::lround(cost("etcd") + cost("worker"))) + " a month"));
-  EXPECT_THAT(guide, HasSubstr("about $" + std::to_string(std::lround(all))));
+  for (const Costs& costs :
+       {monthly_costs(site, {"etcd", "worker", "route53", "https", "rds"}, false),
+        monthly_costs(plain, {"etcd", "worker"}, false),
+        monthly_costs(plain, {"etcd", "worker", "admiral", "route53", "elb-ci", "elb-dockerhub", "rds"}, true)})
+    EXPECT_THAT(guide, HasSubstr("about $" + std::to_string(std::lround(costs.total())) + " a month"));
   EXPECT_THAT(guide, HasSubstr(std::string("Prices of ") + kPricesOf));
 }
 

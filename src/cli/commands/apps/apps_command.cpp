@@ -153,6 +153,8 @@ constexpr Command kAppsSubcommands[] = {
     {"backup", "Back up an application now, or check its backups", apps_backup_command},
     {"backups", "List the backups of an application", apps_backups_command},
     {"restore", "Replace an application's data by a backup", apps_restore_command},
+    {"import", "Load a dump into an application's database", apps_import_command},
+    {"copy", "Copy a folder into a volume, or out of it", apps_copy_command},
     {"volumes", "List all local volumes, or delete one", apps_volumes_command},
     {"login", "Store the password of a private registry", apps_login_command},
     {"logout", "Remove the password of a private registry", apps_logout_command},
@@ -200,6 +202,22 @@ Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) c
   }
   if (json) context_.print(to_text(**ended));
   return context_.exit_code(cluster::report_outcome(apps, request, **ended, !json));
+}
+
+int AppsCommand::await_job(Apps& apps, const std::string& id, const cluster::JobWatcher& conclude,
+                           const cluster::JobWatcher& watch) const {
+  if (detach) {
+    if (json) context_.print_json({{"id", id}});
+    apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\".");
+    return 0;
+  }
+  const Signals signals(context_);
+  const Result<DataJobReport> job = cluster::await_data_job(apps, id, timeout, watch);
+  if (!job.ok()) return end_wait(job.error());
+  if (json) context_.print(json_text(json_of(*job), 2) + "\n");
+  for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
+  const Status<> concluded = conclude(*job);
+  return concluded.ok() ? 0 : end_wait(concluded.error());
 }
 
 Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value) {

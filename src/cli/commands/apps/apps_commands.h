@@ -5,11 +5,16 @@
 #include <optional>
 #include <string>
 #include "cli/run/cluster/cluster_access.h"
+#include "cluster/apps/app_listing.h"
+#include "cluster/apps/backups.h"
 #include "cluster/apps/deploy.h"
+#include "cluster/apps/restore_request.h"
 
 namespace terrace::cli {
 
 using cluster::Apps;
+
+inline constexpr Duration kDataJobTimeout = std::chrono::hours(12);
 
 // The flags and the arguments of a subcommand, and the run of its operation.
 class AppsCommand {
@@ -32,6 +37,9 @@ class AppsCommand {
   // Waits for a request and prints its result. Returns 0 if it succeeded, 1 if it failed or another request replaced
   // it, and 2 if it is still running in the cluster.
   Result<int> await(Apps& apps, const cluster::AppRequest& request) const;
+  // Waits for a job on data, and calls `conclude` with its end. Returns such an exit code.
+  int await_job(Apps& apps, const std::string& id, const cluster::JobWatcher& conclude,
+                const cluster::JobWatcher& watch = {}) const;
   // Prints the error of a wait, and returns such an exit code.
   int end_wait(const Error& error) const;
 
@@ -52,6 +60,17 @@ bool has_no_subcommand(const Arguments& arguments);
 // Reads the value of -since or -until: an age such as "10m", or a time. Returns RFC 3339, or nothing for no value.
 Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value);
 
+// Plans the stacks with the application's entry, asks, and then writes it to cluster.tfvars and applies them. Fails
+// with the lines for the operator if it can't ask.
+Status<> offer_listing(Context& context, cluster::Directory& directory, const cluster::MissingListing& missing,
+                       bool is_approved);
+
+void add_consent_flags(Flags& flags, cluster::RestoreConsent& consent);
+// Returns the value of -node, or an empty string if it is not given.
+Result<std::string> one_node(const std::vector<std::string>& given);
+// Returns a sentence with the command that undoes a restore, after a space. May be empty.
+std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets);
+
 int apps_check_command(Context& context, const Arguments& arguments);
 int apps_deploy_command(Context& context, const Arguments& arguments);
 int apps_rollback_command(Context& context, const Arguments& arguments);
@@ -70,6 +89,8 @@ int apps_logout_command(Context& context, const Arguments& arguments);
 int apps_backup_command(Context& context, const Arguments& arguments);
 int apps_backups_command(Context& context, const Arguments& arguments);
 int apps_restore_command(Context& context, const Arguments& arguments);
+int apps_import_command(Context& context, const Arguments& arguments);
+int apps_copy_command(Context& context, const Arguments& arguments);
 int apps_volumes_command(Context& context, const Arguments& arguments);
 
 }  // namespace terrace::cli

@@ -19,25 +19,6 @@ namespace terrace::cli {
 
 namespace {
 
-constexpr Duration kDataJobTimeout = std::chrono::hours(12);
-
-// Waits for a job, and calls `conclude` with its end. Returns the exit code, as AppsCommand::await() does.
-int finish_job(Context& context, const AppsCommand& command, Apps& apps, const std::string& id,
-               const cluster::JobWatcher& conclude, const cluster::JobWatcher& watch = {}) {
-  if (command.detach) {
-    if (command.json) context.print_json({{"id", id}});
-    apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\".");
-    return 0;
-  }
-  const Signals signals(context);
-  const Result<DataJobReport> job = cluster::await_data_job(apps, id, command.timeout, watch);
-  if (!job.ok()) return command.end_wait(job.error());
-  if (command.json) context.print(json_text(json_of(*job), 2) + "\n");
-  for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
-  const Status<> concluded = conclude(*job);
-  return concluded.ok() ? 0 : command.end_wait(concluded.error());
-}
-
 Status<> conclude_backup(Apps& apps, const DataJobReport& job) {
   if (job.backup.empty()) return fail_with(Error::kOther, "Failed to back up " + job.app, job.error);
   if (job.state == DataJobState::kFailed)
@@ -73,12 +54,6 @@ Status<> conclude_check(Apps& apps, const DataJobReport& job, const std::optiona
 Status<> await_secrets(Apps& apps, const cluster::AppRequest& deploy, Duration timeout) {
   const std::optional<AppReport> ended = TRY(cluster::await_request(apps, deploy, timeout, false));
   return ended ? cluster::report_outcome(apps, deploy, *ended, false) : Status<>();
-}
-
-std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
-  if (job.backup.empty() || !scope) return "";
-  return fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}{}{}\".", job.app, job.backup,
-                     node::scope_options(*scope), takes_secrets ? " -secrets" : "");
 }
 
 Status<> check_restore_options(const cluster::RestoreOptions& options, const AppsCommand& command) {
@@ -125,13 +100,6 @@ std::string volume_note(const AppsReport& report, const VolumeReport& volume) {
   if (volume.is_tied) note += "; others use it, too";
   if (volume.is_split) return note + "; split";
   return volume.number > 1 ? fmt::format("{}; copy {}", note, volume.number) : note;
-}
-
-// An unset variable in a script must not stand for all nodes.
-Result<std::string> one_node(const std::vector<std::string>& given) {
-  if (given.size() > 1 || std::ranges::count(given, "") > 0)
-    return cluster::refuse("Name exactly one node", "To list the nodes of all copies, run \"terrace apps volumes\".");
-  return given.empty() ? "" : given.front();
 }
 
 Status<> print_volumes(Context& context, const Apps& apps, bool json) {
@@ -188,7 +156,7 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
   return command.run(true, [&](Apps& apps) -> Result<int> {
     const std::string node = TRY(one_node(nodes));
     const std::string id = TRY(cluster::request_deletion(apps, volume, node, consent));
-    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
+    return command.await_job(apps, id, [&](const DataJobReport& job) -> Status<> {
       if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to delete " + volume, job.error);
       apps.reporter.say(volume + (node.empty() ? "" : " on " + node) + " is deleted.");
       if (!node.empty()) apps.reporter.note("To see whether all services have their volumes, run \"terrace status\".");
@@ -225,7 +193,7 @@ int move_volume_command(Context& context, const Arguments& arguments) {
     const std::string node = TRY(one_node(nodes));
     const std::string target = TRY(one_node({command.rest[1]}));
     const std::string id = TRY(cluster::request_move(apps, volume, node, target));
-    return finish_job(context, command, apps, id, [&](const DataJobReport& job) -> Status<> {
+    return command.await_job(apps, id, [&](const DataJobReport& job) -> Status<> {
       if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to move " + volume, job.error);
       apps.reporter.say(fmt::format("{} is on {}.", volume, target));
       return {};
@@ -241,6 +209,26 @@ constexpr Command kVolumeCommands[] = {
 };
 
 }  // namespace
+
+std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
+  if (job.backup.empty() || !scope) return "";
+  return fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}{}{}\".", job.app, job.backup,
+                     node::scope_options(*scope), takes_secrets ? " -secrets" : "");
+}
+
+// An unset variable in a script must not stand for all nodes.
+Result<std::string> one_node(const std::vector<std::string>& given) {
+  if (given.size() > 1 || std::ranges::count(given, "") > 0)
+    return cluster::refuse("Name exactly one node", "To list the nodes of all copies, run \"terrace apps volumes\".");
+  return given.empty() ? "" : given.front();
+}
+
+void add_consent_flags(Flags& flags, cluster::RestoreConsent& consent) {
+  flags.boolean("skip-backup", &consent.skips_backup, "Don't back up the present data first.");
+  flags.boolean("auto-approve", &consent.is_approved, "Don't ask for confirmation.");
+  flags.boolean("allow-data-loss", &consent.allows_data_loss,
+                "Let -auto-approve skip the backup despite protect_data.");
+}
 
 int apps_backup_command(Context& context, const Arguments& arguments) {
   bool checks = false;
@@ -260,7 +248,7 @@ int apps_backup_command(Context& context, const Arguments& arguments) {
     if (checks && !command.detach) root = TRY(cluster::root_key_for_check(apps, own_certs(context)));
     const std::string id = TRY(cluster::request_backup(apps, app, checks ? DataJobKind::kCheck : DataJobKind::kBackup));
     apps.reporter.say((checks ? "Checking the backups of " : "Backing up ") + app);
-    return finish_job(context, command, apps, id, [&](const DataJobReport& job) {
+    return command.await_job(apps, id, [&](const DataJobReport& job) {
       return checks ? conclude_check(apps, job, root) : conclude_backup(apps, job);
     });
   });
@@ -300,7 +288,7 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
 
 int apps_restore_command(Context& context, const Arguments& arguments) {
   cluster::RestoreOptions options;
-  options.certs = own_certs(context);
+  options.certs.ask_passphrase = [&] { return ask_passphrase(context, false, options.certs.path + "/.."); };
   std::vector<std::string> nodes, volumes;
   bool database = false;
   Flags flags(
@@ -319,10 +307,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
   flags.nonempty("certs", &options.certs.path, "DIR",
                  "The folder certs/ of the cluster that took the backup, if it is another one.");
-  flags.boolean("skip-backup", &options.skips_backup, "Don't back up the present data first.");
-  flags.boolean("auto-approve", &options.is_approved, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &options.allows_data_loss,
-                "Let -auto-approve skip the backup despite protect_data.");
+  add_consent_flags(flags, options.consent);
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   options.app = command.rest[0];
@@ -339,7 +324,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
       return conclude_restore(apps, job, undo_advice(job, restore.undo, options.takes_secrets));
     };
     bool is_starting = false;
-    const int code = finish_job(context, command, apps, restore.job, conclude, [&](const DataJobReport& job) {
+    const int code = command.await_job(apps, restore.job, conclude, [&](const DataJobReport& job) {
       if (const std::string undo = undo_advice(job, restore.undo, options.takes_secrets);
           job.is_starting && !std::exchange(is_starting, true))
         apps.reporter.say("  The data is in place." + undo);

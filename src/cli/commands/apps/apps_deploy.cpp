@@ -38,10 +38,7 @@ struct FolderFlags {
   }
 
   static std::string path_in(const Arguments& rest) {
-    // terrace may have changed to the cluster directory since it started. Flags resolves the path.
-    std::string folder;
-    (void)Flags("", "").text("folder", &folder, "PATH", "").parse({"-folder=" + (rest.empty() ? "." : rest[0])});
-    return clean_path(folder);
+    return clean_path(Flags::placed_path(rest.empty() ? "." : rest[0]));
   }
   Result<cluster::AppFolder, AppProblem> open(const cluster::Host& host, Processes& processes, const Arguments& rest) {
     options.path = path_in(rest);
@@ -180,6 +177,20 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
   return {};
 }
 
+// An application that stays private hears it once.
+std::string label_proposal(const Apps& apps, const cluster::DeployPlan& plan) {
+  const std::optional<node::StackSettings>& settings = apps.settings();
+  if (plan.running || !settings) return {};
+  return cluster::propose_public_label(plan.app.name, plan.app.package.composition, settings->https.domain);
+}
+
+std::string next_command(const Apps& apps, const cluster::DeployPlan& plan) {
+  const ListedApp* listed = apps.listed(plan.app.name);
+  if (plan.running || listed == nullptr || !listed->database) return "terrace apps logs -follow " + plan.app.name;
+  return fmt::format("terrace apps logs -follow {0}, or to load your data, terrace apps import {0} DUMP",
+                     plan.app.name);
+}
+
 Result<cluster::ScaleChanges> parse_scales(const Arguments& rest) {
   cluster::ScaleChanges changes;
   for (size_t i = 1; i < rest.size(); ++i) {
@@ -228,6 +239,7 @@ int apps_check_command(Context& context, const Arguments& arguments) {
 int apps_deploy_command(Context& context, const Arguments& arguments) {
   FolderFlags folder_flags;
   bool is_dry_run = false;
+  bool is_approved = false;
   cluster::BuildOptions building;
   std::vector<std::string> platforms;
   Flags flags("apps deploy [options] [FOLDER]",
@@ -240,6 +252,8 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   flags.boolean("build", &building.builds_all, "Also build the services whose image can be pulled.");
   flags.list("platform", &platforms, "PLATFORMS",
              "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
+  flags.boolean("auto-approve", &is_approved,
+                "If the application must be listed, add it to cluster.tfvars and apply its stacks without asking.");
   flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version. Build and change nothing.");
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
@@ -251,6 +265,16 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     const cluster::Buildx buildx(directory, processes);
     cluster::DeployPlan plan = TRY(cluster::read_deploy(apps, folder));
     TRY(cluster::choose_builds(apps, buildx, building, plan));
+    const std::string proposal = label_proposal(apps, plan);
+    apps.reporter.note(proposal);
+    if (const std::optional<cluster::MissingListing> missing = TRY(cluster::find_missing_listing(apps, plan))) {
+      if (is_dry_run || command.json || command.cluster_name) return Failure{missing->error};
+      TRY(offer_listing(context, directory, *missing, is_approved));
+      TRY(apps.read_settings());
+      if (apps.listed(plan.app.name) == nullptr) return Failure{missing->error};
+      TRY(cluster::refresh_deploy(apps, plan));
+    }
+    TRY(cluster::use_running_images(apps, plan));
     TRY(cluster::check_deploy(apps, plan));
     if (is_dry_run) return context.exit_code(print_differences(context, plan, command.json));
     plan.commit = commit_of(context, FolderFlags::path_in(command.rest));
@@ -262,7 +286,10 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
       TRY(cluster::check_deploy(apps, plan));
       TRY(directory.reporter.check_interrupt());
     }
-    return command.await(apps, TRY(cluster::deploy(apps, std::move(plan))));
+    const std::string next = proposal.empty() ? next_command(apps, plan) : "add the label above, and deploy again";
+    const int code = TRY(command.await(apps, TRY(cluster::deploy(apps, std::move(plan)))));
+    if (code == 0 && !command.detach) apps.reporter.say("Next: " + next);
+    return code;
   });
 }
 

@@ -11,9 +11,10 @@
 #include "cli/commands/commands.h"
 #include "cli/commands/stack_commands.h"
 #include "cli/run/cluster/cluster_access.h"
-#include "cluster/account/doctor.h"
+#include "cluster/account/production.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/names/domains.h"
-#include "cluster/state_values.h"
+#include "cluster/run/first_run.h"
 #include "cluster/states/moved_states.h"
 #include "cluster/value_checks.h"
 #include "diag/location.h"
@@ -110,20 +111,9 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
                                  : fmt::format("Set allowed_account_ids = [\"{}\"] in cluster.tfvars, so that other "
                                                "credentials change nothing.",
                                                account)});
-  std::set<std::string> created;
-  for (const std::string& name : names) {
-    if (access.was_created(name)) created.insert(name);
-  }
   std::set<std::string> optional;
-  if (named.empty()) optional = optional_stacks(access.stacks(), created);
-  const nlohmann::json kept = cluster::output_of(access.state("vpc"), "zones");
-  std::vector<std::string> zones;
-  for (const nlohmann::json& zone : kept.is_array() ? kept : nlohmann::json::array()) {
-    if (zone.is_string()) zones.push_back(zone.get<std::string>());
-  }
-  for (cluster::Finding& finding : context.loop.run(
-           cluster::examine_account(*opened.value, access.values(), std::set<std::string>(names.begin(), names.end()),
-                                    std::move(created), std::move(optional), std::move(zones))))
+  if (named.empty()) optional = optional_stacks(access.stacks(), cluster::begun_stacks(access, names));
+  for (cluster::Finding& finding : context.loop.run(cluster::examine_stacks(access, *opened.value, names, optional)))
     findings.push_back(std::move(finding));
   if (std::ranges::count(names, "https") > 0) {
     for (cluster::Finding& finding : cluster::examine_external_records(access.values(), access.state("https"),
@@ -151,24 +141,34 @@ void print(Context& context, const std::vector<cluster::Finding>& findings) {
 
 int doctor_command(Context& context, const Arguments& arguments) {
   bool json = false;
+  bool production = false;
   Flags flags("doctor [options] [STACK...|all]",
               "Checks for problems that would stop \"terrace up\": wrong values, missing permissions, quotas that are "
               "too small, what the Free plan refuses, instance types that the zones do not offer, names that are "
               "taken, and everything that \"terrace plan\" refuses. Changes nothing. Exit code 1 means that \"up\" "
-              "would fail. Without a name it checks all stacks, "
-              "and only warns of a quota or plan that is enough for \"terrace up worker\".");
+              "would fail. Without a name it checks the stacks of \"terrace up\". If those are all, it "
+              "only warns of a quota or plan that is enough for \"terrace up worker\".");
+  flags.boolean("production", &production, "Instead, list what cluster.tfvars and the directory lack for production.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);
   if (!context.check(access.read())) return 1;
-  const Result<std::vector<std::string>> names = access.select(rest, false);
+  if (production && !rest.empty()) return context.fail("-production takes no stack", "It judges the whole cluster.");
+  if (production && !context.check(access.require_values())) return 1;
+  const Result<Arguments> named = rest.empty() ? cluster::wanted_stacks(access) : rest;
+  if (!context.check(named)) return 1;
+  const Result<std::vector<std::string>> names = access.select(*named, false);
   if (!context.check(names)) return 1;
   std::vector<cluster::Finding> findings;
   context.on_diagnostics = [&](const Diagnostics& diagnostics, const std::string& directory) {
     add_diagnostics(diagnostics, "stacks", findings, directory);
   };
-  examine(context, access, rest, *names, findings);
+  if (production) {
+    std::ranges::move(cluster::examine_for_production(access), std::back_inserter(findings));
+  } else {
+    examine(context, access, *named, *names, findings);
+  }
   context.on_diagnostics = nullptr;
   const bool is_stopped = std::ranges::count(findings, Level::kError, &cluster::Finding::level) > 0;
   if (json) {

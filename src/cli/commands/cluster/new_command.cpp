@@ -1,14 +1,20 @@
 // terrace new: validates its options and writes a cluster directory.
 #include "cli/commands/cluster/new_command.h"
 
+#include <filesystem>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "aws/endpoint.h"
 #include "aws/provider/advice.h"
 #include "base/own_process.h"
+#include "base/shell.h"
+#include "cli/commands/cluster/new_site.h"
 #include "cli/commands/commands.h"
+#include "cli/run/aws_access.h"
 #include "cluster/directory/new_cluster.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/edits/prices.h"
 
 namespace terrace::cli {
@@ -36,21 +42,44 @@ std::string default_region(const Environment& environment) {
 
 namespace {
 
-// Describes the monthly costs with the default values.
-std::string costs_of(const std::vector<std::string>& written) {
-  std::vector<std::string> all;
-  for (const std::string& path : written) {
-    constexpr std::string_view kStacks = "stacks/", kMain = "/main.tf";
-    if (path.starts_with(kStacks) && path.ends_with(kMain))
-      all.push_back(path.substr(kStacks.size(), path.size() - kStacks.size() - kMain.size()));
-  }
-  const cluster::Values defaults;
+// Describes the monthly costs with the values of a new directory.
+std::string costs_in(Context& context, const std::string& directory) {
+  const std::filesystem::path here = std::filesystem::current_path();
+  std::filesystem::current_path(directory);
+  AwsAccess access(context);
+  const stacks::StackGraph graph = stacks::find_stacks(context.files, access.backends).value;
+  const cluster::Values values = cluster::read_values(context.files, graph, {}).value;
+  std::filesystem::current_path(here);
+  const auto total = [&](const std::vector<std::string>& names) {
+    return cluster::monthly_costs(values, graph.select(names, false, false).value, true).total();
+  };
+  std::vector<std::string> wanted = graph.order();
+  std::erase_if(wanted, [&](const std::string& stack) { return !cluster::asks_for_stack(values, stack); });
+  const std::string costs =
+      cluster::chooses_stacks(values)
+          ? fmt::format("${:.0f} a month", total(wanted))
+          : fmt::format(R"(${:.0f} a month after "terrace up worker", and about ${:.0f} after "terrace up all")",
+                        total({"worker"}), total(wanted));
+  return fmt::format("On AWS, the cluster costs about {} (prices of {}, without traffic).\n\n", costs,
+                     cluster::kPricesOf);
+}
+
+Status<> check_target(Context& context, const std::string& directory, const std::string& name) {
+  const Diagnostics diagnostics = cluster::check_new_cluster(context.files, {directory, name, "", {}, {}});
+  context.show(diagnostics);
+  return cluster::shown_unless(!diagnostics.has_errors());
+}
+
+std::string next_steps(const std::string& directory, bool is_site) {
   return fmt::format(
-      "On AWS, the cluster costs about ${:.0f} a month after \"terrace up worker\", and about ${:.0f} after \"terrace "
-      "up "
-      "all\" (prices of {}, without traffic).\n\n",
-      cluster::monthly_costs(defaults, {"vpc", "s3", "iam", "etcd", "worker"}, true).total(),
-      cluster::monthly_costs(defaults, all, true).total(), cluster::kPricesOf);
+      "Next:\n  cd {}\n{}", shell_argument(directory),
+      is_site ? "  terrace up\n"
+              : "  $EDITOR cluster.tfvars     # set the values at the top\n"
+                "  terrace keys create        # create an SSH key for the nodes\n"
+                "  terrace certs create       # create a CA and certificates for etcd\n"
+                "  terrace doctor worker      # check credentials, permissions and quotas\n"
+                "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n"
+                "  terrace status             # show whether the cluster is healthy\n");
 }
 
 // Warns if the name of a sibling cluster overlaps: an operator's policy covers everything named CLUSTER-*.
@@ -75,8 +104,13 @@ void warn_of_neighbours(const Context& context, const std::string& directory, co
 int new_command(Context& context, const Arguments& arguments) {
   std::string region;
   std::vector<std::string> cidrs;
-  Flags flags("new [options] NAME",
-              "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.");
+  Flags flags(
+      "new [options] NAME",
+      "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.\n\n"
+      "With -domain, -app or -database, \"terrace up\" creates only what those need, and no other command comes "
+      "before it. terrace then looks at the account, and on a terminal asks for what is missing.");
+  NewSite site(context);
+  site.add_to(flags);
   flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
   flags.list("allow-ssh-cidr", &cidrs, "CIDR",
              "The addresses that may use SSH. Defaults to this machine's public address.");
@@ -84,8 +118,10 @@ int new_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   std::string name = rest[0];
   while (name.size() > 1 && name.ends_with('/')) name.pop_back();
-  if (region.empty()) region = default_region(context.environment);
-  if (std::optional<std::string> problem = cluster::region_problem(region))
+  if (region.empty() &&
+      !(context.environment.get("AWS_REGION") + context.environment.get("AWS_DEFAULT_REGION")).empty())
+    region = default_region(context.environment);
+  if (std::optional<std::string> problem = cluster::region_problem(region); problem && !region.empty())
     return context.fail("Invalid region", *problem);
   uint64_t addresses = 0;
   for (std::string& cidr : cidrs) {
@@ -98,16 +134,23 @@ int new_command(Context& context, const Arguments& arguments) {
     return context.fail("Invalid value for -allow-ssh-cidr",
                         "Together, these blocks allow a large part of the internet. Use the addresses that you "
                         "connect from.");
-  if (cidrs.empty()) {
-    std::optional<std::string> address = context.loop.run(cluster::find_public_address(context.network));
-    if (address) cidrs.push_back(*address + "/32");
-  }
   std::string directory = name;
   std::size_t slash = name.find_last_of('/');
   std::string cluster = slash == std::string::npos ? name : name.substr(slash + 1);
   const cluster::AgentArchives agents = agent_archives(context.files);
+  if (!context.check(check_target(context, directory, cluster))) return 1;
+  const bool is_site = site.is_wanted();
+  if (is_site && !context.check(site.complete(region))) return 1;
+  if (region.empty()) region = default_region(context.environment);
+  const Result<std::map<std::string, std::string>> values =
+      is_site ? site.values(region) : std::map<std::string, std::string>();
+  if (!context.check(values)) return 1;
+  if (cidrs.empty()) {
+    std::optional<std::string> address = context.loop.run(cluster::find_public_address(context.network));
+    if (address) cidrs.push_back(*address + "/32");
+  }
   Checked<std::vector<std::string>> written =
-      cluster::write_cluster(context.files, {directory, cluster, region, cidrs, agents});
+      cluster::write_cluster(context.files, {directory, cluster, region, cidrs, agents, *values});
   context.show(written.diagnostics);
   if (written.diagnostics.has_errors()) return 1;
   context.print(context.style("[bold]") +
@@ -133,16 +176,8 @@ int new_command(Context& context, const Arguments& arguments) {
         fmt::format("The region {} is unknown to this version of terrace.{} Check region in cluster.tfvars.\n\n",
                     region, aws::region_suggestion(region)));
   warn_of_neighbours(context, directory, cluster);
-  context.print(costs_of(written.value));
-  context.print(
-      fmt::format("Next:\n  cd {}\n"
-                  "  $EDITOR cluster.tfvars     # set the values at the top\n"
-                  "  terrace keys create        # create an SSH key for the nodes\n"
-                  "  terrace certs create       # create a CA and certificates for etcd\n"
-                  "  terrace doctor worker      # check credentials, permissions and quotas\n"
-                  "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n"
-                  "  terrace status             # show whether the cluster is healthy\n",
-                  directory));
+  for (const std::string& remark : site.remarks()) context.print(remark + "\n\n");
+  context.print(costs_in(context, directory) + next_steps(directory, is_site));
   return 0;
 }
 

@@ -17,6 +17,7 @@
 #include "cli/commands/lab/lab_boot.h"
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_status.h"
+#include "cluster/directory/values_file.h"
 #include "lab/clock.h"
 #include "lab/hub.h"
 #include "lab/stand_in.h"
@@ -211,10 +212,10 @@ int scale_subcommand(Context& context, const Arguments& arguments) {
   const std::string path = lab.cluster() + "/cluster.tfvars";
   const Result<std::string, FileError> values = context.files.read(path);
   if (!values.ok()) return context.fail("Cannot read the lab's cluster.tfvars", values.error().message);
-  const std::string text = role == "etcd"
-                               ? with_value(*values, "etcd_size", number)
-                               : with_value(*values, "worker_size",
-                                            fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMaxLabWorkers));
+  const std::string text =
+      role == "etcd" ? cluster::with_value(*values, "etcd_size", number)
+                     : cluster::with_value(*values, "worker_size",
+                                           fmt::format("{{ min = 0, desired = {}, max = {} }}", size, kMaxLabWorkers));
   const Status<FileError> written = context.files.write_atomic(path, text);
   if (!written.ok()) return context.fail("Cannot write the lab's cluster.tfvars", written.error().message);
   const int code = inner(context, lab, {"apply", "-auto-approve", role});

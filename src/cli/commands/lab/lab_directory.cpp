@@ -67,25 +67,6 @@ std::vector<std::string> lab_environment(Context& context) {
   return out;
 }
 
-std::string with_value(const std::string& text, const std::string& name, const std::string& value) {
-  std::string out;
-  bool done = false;
-  for (size_t at = 0; at < text.size();) {
-    const size_t end = std::min(text.find('\n', at), text.size());
-    std::string line = text.substr(at, end - at);
-    at = end + 1;
-    std::string bare = line.starts_with("# ") ? line.substr(2) : line;
-    const bool is_it = bare.starts_with(name) && bare.find_first_not_of(' ', name.size()) == bare.find('=');
-    if (is_it && !done) {
-      line = name + " = " + value;
-      done = true;
-    }
-    out += line + "\n";
-  }
-  if (!done) out += name + " = " + value + "\n";
-  return out;
-}
-
 bool is_root_for_lab(Context& context) {
   if (::geteuid() == 0) return true;
   context.fail("The lab needs root",

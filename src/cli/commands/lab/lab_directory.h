@@ -67,8 +67,6 @@ void with_account_options(Flags& flags, lab::EmulatorOptions* options);
 bool is_root_for_lab(Context& context);
 // Returns the environment for programs in the lab: that of this process, with the emulator instead of AWS.
 std::vector<std::string> lab_environment(Context& context);
-// Sets `name` in the text of a .tfvars file. Replaces its line, or the commented line that shows its default.
-std::string with_value(const std::string& text, const std::string& name, const std::string& value);
 
 // Records Ctrl-C and SIGTERM during its lifetime, instead of letting them end the process.
 class Interrupts {

@@ -17,6 +17,7 @@
 #include "cli/commands/lab/lab_directory.h"
 #include "cli/commands/lab/lab_programs.h"
 #include "cli/commands/lab/lab_status.h"
+#include "cluster/directory/values_file.h"
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
@@ -379,20 +380,21 @@ class Up {
     const std::string path = lab_.cluster() + "/cluster.tfvars";
     Result<std::string, FileError> values = context_.files.read(path);
     if (!values.ok()) return context_.refuse("Cannot read the lab's cluster.tfvars", values.error().message);
-    std::string text = with_value(*values, "etcd_size", std::to_string(options_.size));
-    text = with_value(text, "worker_size",
-                      fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
-                                  std::max(options_.workers, kMaxLabWorkers)));
+    std::string text = cluster::with_value(*values, "etcd_size", std::to_string(options_.size));
+    text = cluster::with_value(text, "worker_size",
+                               fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
+                                           std::max(options_.workers, kMaxLabWorkers)));
     const bool is_flatcar = options_.os == "flatcar";
-    if (!is_flatcar) text = with_value(text, "os", json_text(options_.os));
-    text = with_value(text, "image_id", json_text(is_flatcar ? lab::kFlatcarImage : lab::kFedoraImage));
-    text = with_value(text, "buckets_force_destroy", "true");
-    text = with_value(text, "reboot_window", "\"\"");
+    if (!is_flatcar) text = cluster::with_value(text, "os", json_text(options_.os));
+    text = cluster::with_value(text, "image_id", json_text(is_flatcar ? lab::kFlatcarImage : lab::kFedoraImage));
+    text = cluster::with_value(text, "buckets_force_destroy", "true");
+    text = cluster::with_value(text, "reboot_window", "\"\"");
     const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
     if (options_.containers || text.find("container_network") != std::string::npos)
-      text = with_value(text, "container_network", network);
-    if (!options_.backups) text = with_value(text, "backups", "null");
-    if (options_.https) text = with_value(with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
+      text = cluster::with_value(text, "container_network", network);
+    if (!options_.backups) text = cluster::with_value(text, "backups", "null");
+    if (options_.https)
+      text = cluster::with_value(cluster::with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
     const Status<FileError> written = context_.files.write_atomic(path, text);
     if (!written.ok()) return context_.refuse("Cannot write the lab's cluster.tfvars", written.error().message);
     return step({"up", "-auto-approve", "etcd", options_.https ? "https" : "worker"}, lab_.cluster());

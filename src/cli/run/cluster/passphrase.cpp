@@ -2,13 +2,17 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cluster/cluster.h"
+#include "cluster/secrets/certificates.h"
 
 namespace terrace::cli {
 
-Result<std::string> ask_passphrase(Context& context, bool is_new) {
-  constexpr const char* kPassphraseVariable = "TERRACE_CA_PASSPHRASE";
+Result<std::string> ask_passphrase(Context& context, bool is_new, const std::string& cluster) {
+  using cluster::kPassphraseVariable;
   if (const std::string& set = context.environment.get(kPassphraseVariable); !set.empty()) return set;
+  if (const auto kept = context.files.read(join_path(cluster, cluster::kPassphraseFile)))
+    return std::string(trim(*kept));
   if (!context.terminal.input_is_terminal())
     return cluster::refuse(
         "The CA passphrase is missing",

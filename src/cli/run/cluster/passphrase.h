@@ -1,4 +1,4 @@
-// The passphrase of the CAs' keys, from the environment or the terminal.
+// The passphrase of the CAs' keys, from the environment, its file or the terminal.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace terrace::cli {
 
-// A new one is entered twice.
-Result<std::string> ask_passphrase(Context& context, bool is_new);
+// A new one is entered twice. `cluster` is the directory that has the keys.
+Result<std::string> ask_passphrase(Context& context, bool is_new, const std::string& cluster = ".");
 
 }  // namespace terrace::cli

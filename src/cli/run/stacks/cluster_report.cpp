@@ -18,10 +18,13 @@
 #include "cluster/edits/node_changes.h"
 #include "cluster/edits/prices.h"
 #include "cluster/edits/protections.h"
+#include "cluster/run/first_run.h"
 #include "cluster/run/local_files.h"
 #include "cluster/secrets/backup_passwords.h"
+#include "cluster/secrets/stored_key.h"
 #include "cluster/state_values.h"
 #include "cluster/states/leftovers.h"
+#include "diag/render.h"
 
 namespace terrace::cli {
 
@@ -94,6 +97,16 @@ std::string total_text(const Context& context, const cluster::Plans& plans) {
                      total.destroy, plans.size() - unchanged.size(), plans.size());
 }
 
+std::string tasks_text(const Context& context, const std::vector<std::string>& tasks) {
+  std::string text = tasks.empty() ? "" : context.style("\n[bold]Only you can do this:[reset]") + "\n";
+  for (const std::string& task : tasks) {
+    const std::vector<std::string> lines = split(visible(task), '\n');
+    text += "- " + joined(split(wrap_words(lines.front(), context.terminal.width() - 2), '\n'), "\n  ") + "\n";
+    for (size_t i = 1; i < lines.size(); ++i) text += "  " + lines[i] + "\n";
+  }
+  return text;
+}
+
 bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics) {
   if (diagnostics.has_errors() && (flags.json || context.json_file)) {
     print_json_version(context);
@@ -160,7 +173,7 @@ void ClusterRun::show_plan(const std::string& name, Listing listing) {
   if (!run.needs_failed.empty()) return;
   // What could be planned without the network or a permission tells nothing.
   const bool has_plan = run.made && (!run.failed || general_cause(*first_error_of(run.diagnostics)).empty());
-  const bool changes = has_plan && plan::has_changes(run.operation->run().plan());
+  const bool changes = has_plan && plan::has_changes(run.operation->run().plan()) && !is_brief(name);
   const Diagnostics unseen = errors_.add(name, run.diagnostics);
   if (changes || unseen.has_errors() || (listing == Listing::kFull && !unseen.empty()))
     context_.print(stack_heading(context_, name));
@@ -171,6 +184,19 @@ void ClusterRun::show_plan(const std::string& name, Listing listing) {
                                              : plan_listing(plan, color));
   }
   context_.show(unseen, access_.stacks().at(name).directory);
+}
+
+void ClusterRun::show_new_stacks() {
+  std::vector<std::vector<std::string>> rows = {{"NEW STACK", "OBJECTS", "A MONTH"}};
+  for (const std::string& name : selected_) {
+    if (!is_brief(name)) continue;
+    const double dollars =
+        cluster::monthly_costs(access_.values(), {name}, cluster::has_site_certificate(access_)).total();
+    rows.push_back({name, std::to_string(plan::count_changes(*plan_of(name)).create),
+                    dollars > 0 ? fmt::format("${:.2f}", dollars) : "-"});
+  }
+  if (rows.size() > 1)
+    context_.print("\n" + table_text(rows, context_.terminal.color()) + "\"terrace plan\" shows each object.\n");
 }
 
 std::string ClusterRun::no_changes_text() const {
@@ -207,6 +233,7 @@ int ClusterRun::show_plans(Listing listing) {
   for (const std::string& name : selected_) show_plan(name, listing);
   if (!refusal_.empty()) tell(first_stack(), refusal_);
   const bool failed = plans().size() < selected_.size();
+  if (!failed) show_new_stacks();
   if (!failed) context_.print(has_changes() ? total_text(context_, plans()) : no_changes_text());
   const std::string costs = !failed && has_changes() ? costs_text() : "";
   if (!costs.empty()) context_.print(costs + "\n");
@@ -348,14 +375,25 @@ void ClusterRun::show_addresses() const {
       const auto found = state.outputs.find(output);
       if (found == state.outputs.end() || found->second.sensitive) continue;
       const std::string text = one_line(cluster::output_of(state, output));
-      if (!text.empty()) rows.push_back({name, output, text});
+      if (!text.empty() && (!is_guided() || found->first == "deploy_role_arns" || found->first == "nat_address"))
+        rows.push_back({name, output, text});
     }
     if (state.outputs.contains("autoscaling_group_name")) nodes = name;
   }
   if (rows.size() > 1) context_.print("\n" + table_text(rows, context_.terminal.color()));
+  if (is_guided()) return;  // the rest follows the wait for the nodes
+  if (runs_.contains("route53") && runs_.at("route53")->added > 0)
+    context_.print(tasks_text(
+        context_, cluster::operator_tasks(access_, runs_.at("route53")->operation->session().state(), {}, {})));
   context_.print(context_.style("\n[bold]Next:[reset]\n") +
-                 "  terrace status        shows the stacks and nodes; new nodes need some minutes\n" +
-                 (nodes.empty() ? "" : fmt::format("  terrace ssh {:<9} opens a shell on a node\n", nodes)));
+                 "  terrace status        shows the stacks and nodes; new nodes need some minutes\n");
+  if (nodes.empty()) return;
+  const cluster::Values& values = access_.values();
+  const bool has_key =
+      !values.text("ssh_public_key").empty() || context_.files.exists(cluster::key_path(values.name) + ".pub");
+  context_.print(has_key
+                     ? fmt::format("  terrace ssh {:<9} opens a shell on a node\n", nodes)
+                     : "  terrace keys create   the nodes have no SSH key; then run \"terrace up -roll existing\"\n");
 }
 
 void ClusterRun::show_how_to_continue() const {

@@ -10,7 +10,9 @@
 #include "base/text.h"
 #include "cli/run/variable_questions.h"
 #include "cli/views/apply_text.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/nodes/volume_moves.h"
+#include "cluster/run/first_run.h"
 #include "cluster/run/state_checks.h"
 
 namespace terrace::cli {
@@ -18,16 +20,21 @@ namespace terrace::cli {
 // Prints what one stack does, and counts it.
 class ClusterRun::Printer final : public ApplyPrinter {
  public:
-  Printer(Context& context, Progress& progress, const std::string& stack)
-      : ApplyPrinter(context, stack + ": "), progress_(progress), stack_(stack) {}
+  Printer(Context& context, Progress& progress, const std::string& stack, bool is_quiet)
+      : ApplyPrinter(context, stack + ": "), progress_(progress), stack_(stack), is_quiet_(is_quiet) {}
   void completed(const Event& event) override {
     ApplyPrinter::completed(event);
     if (event.step != plan::Step::kReadData) progress_.step(stack_);
   }
 
  private:
+  void print(const std::string& line) override {
+    if (!is_quiet_) ApplyPrinter::print(line);
+  }
+
   Progress& progress_;
   std::string stack_;
+  bool is_quiet_;
 };
 
 ClusterRun::ClusterRun(Context& context, ClusterAccess& access, RunFlags flags)
@@ -43,12 +50,32 @@ ClusterRun::ClusterRun(Context& context, ClusterAccess& access, RunFlags flags)
   is_saved_plan_ = flags_.saved != nullptr;
 }
 
-bool ClusterRun::find(const Arguments& names, bool dependents) {
+bool ClusterRun::read_directory() {
   Diagnostics wrong = flags_.check(context_);
   context_.show(wrong);
-  if (wrong.has_errors() || !flags_.open_json_file(context_) || !context_.check(access_.read(flags_.variables)))
-    return false;
-  Result<std::vector<std::string>> selected = access_.select(names, flags_.only, dependents);
+  return !wrong.has_errors() && flags_.open_json_file(context_) && context_.check(access_.read(flags_.variables));
+}
+
+bool ClusterRun::find(const Arguments& names, bool dependents) {
+  return read_directory() && select(names, dependents);
+}
+
+bool ClusterRun::find_wanted(const Arguments& names) {
+  return read_directory() && select(names.empty() ? cluster::wanted_stacks(access_) : names, false);
+}
+
+bool ClusterRun::is_guided() const {
+  return flags_.is_up && cluster::chooses_stacks(access_.values());
+}
+
+// The directory has read its states before the apply.
+bool ClusterRun::is_brief(const std::string& name) const {
+  return is_guided() && cluster::is_platform_stack(name) && !access_.was_created(name);
+}
+
+bool ClusterRun::select(const Result<Arguments>& names, bool dependents) {
+  if (!context_.check(names)) return false;
+  Result<std::vector<std::string>> selected = access_.select(*names, flags_.only, dependents);
   if (!context_.check(selected)) return false;
   selected_ = std::move(*selected);
   if ((!flags_.targets.empty() || !flags_.excludes.empty()) && selected_.size() > 1) {
@@ -147,6 +174,7 @@ int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& loc
                                     flags_.allows_data_loss())))
     return 1;
   signals.is_changing = true;
+  if (is_guided()) dns_timeout_ = flags_.dns_timeout;
   progress_ = std::make_unique<Progress>(context_);
   begun_ = context_.clock.monotonic();
   for (const std::string& name : selected_) {
@@ -184,7 +212,7 @@ void ClusterRun::record_in(cluster::ClusterLock& lock) {
 
 Task<apply::ApplyResult> ClusterRun::apply_steps(std::string name, apply::Options options) {
   RunView* view = view_of(name);
-  Printer printer(context_, *progress_, name);
+  Printer printer(context_, *progress_, name, is_brief(name));
   if (flags_.parallelism > 0) options.parallelism = flags_.parallelism;
   const auto both = context_.json_file ? make_both_observers(printer, view->apply_observer()) : nullptr;
   options.observer = both ? both.get() : view != nullptr ? &view->apply_observer() : &printer;
@@ -197,6 +225,14 @@ Task<apply::ApplyResult> ClusterRun::apply_steps(std::string name, apply::Option
 void ClusterRun::on_applied(const std::string& name, const apply::ApplyResult& result) {
   if (RunView* view = view_of(name))
     view->applied(result, runs_.at(name)->operation->session().state(), flags_.destroy);
+}
+
+// The operator can delegate the zone while the nodes start. A lookup now would make resolvers remember its absence.
+void ClusterRun::on_finished(const std::string& name) {
+  const StackRun& run = *runs_.at(name);
+  progress_->finish(name, run.not_applied);
+  if (name == "route53" && is_guided() && !flags_.json && run.added > 0)
+    context_.print(tasks_text(context_, cluster::operator_tasks(access_, run.operation->session().state(), {}, {})));
 }
 
 void ClusterRun::close() {

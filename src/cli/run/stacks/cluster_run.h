@@ -35,6 +35,8 @@ using cluster::StackRun;
 std::string stack_heading(const Context& context, const std::string& name);
 // Returns the lines below the plans of all stacks: the unchanged stacks, and the totals.
 std::string total_text(const Context& context, const cluster::Plans& plans);
+// Returns the list of what only the operator can do, or an empty string.
+std::string tasks_text(const Context& context, const std::vector<std::string>& tasks);
 // Prints diagnostics that come before any stack's, as JSON lines if `flags` say so. Returns whether they have an error.
 bool show_refusal(Context& context, const RunFlags& flags, const Diagnostics& diagnostics);
 
@@ -47,6 +49,10 @@ class ClusterRun final : public cluster::StacksRun {
   // Reads the cluster directory and chooses stacks: the named ones with those they need, or that need them where
   // `dependents`; none or "all" means every one. False after an error was shown.
   bool find(const Arguments& names, bool dependents);
+  // The same, but no name means the stacks that the cluster uses.
+  bool find_wanted(const Arguments& names);
+  // Returns whether `up` leads through this directory's first run.
+  bool is_guided() const;
   // For `apply FILE`: returns whether the account and the states are those of the plan. Prints the error otherwise.
   bool fits_saved_plan();
   void plan(const char* operation) override;
@@ -100,8 +106,12 @@ class ClusterRun final : public cluster::StacksRun {
   void on_begun(const std::string& name) override { progress_->begin(name); }
   Task<apply::ApplyResult> apply_steps(std::string name, apply::Options options) override;
   void on_applied(const std::string& name, const apply::ApplyResult& result) override;
-  void on_finished(const std::string& name) override { progress_->finish(name, runs_.at(name)->not_applied); }
+  void on_finished(const std::string& name) override;
 
+  bool read_directory();
+  bool select(const Result<Arguments>& names, bool dependents);
+  // Returns whether the stack gets one line, in place of one for each object.
+  bool is_brief(const std::string& name) const;
   // Prints the error or the diagnostics. Returns whether there is no error.
   bool check_all(const Result<Diagnostics>& outcome);
   schema::ProviderRegistry& registry(const std::string& name);
@@ -120,6 +130,7 @@ class ClusterRun final : public cluster::StacksRun {
   Diagnostics compare_with_saved_plan();
   bool show_json_plans();
   void show_plan(const std::string& name, Listing listing);
+  void show_new_stacks();
   std::string no_changes_text() const;
   void show_failures() const;
   // The last lines of a failed apply.

@@ -171,10 +171,12 @@ class Confinement {
           AppProblem{fmt::format("{} can't use {}", subject, forbidden),
                      fmt::format("Tag the image for {}'s own repository, {}, and push it there. It keeps its digest.",
                                  app_, listing_.app.repository)}};
-    return Failure{AppProblem{fmt::format("{} can't use {}", subject, forbidden),
-                              fmt::format("The application {} is confined. Remove that setting, or set host_access = "
-                                          "true for it under applications in cluster.tfvars.",
-                                          app_)}};
+    return Failure{
+        AppProblem{fmt::format("{} can't use {}", subject, forbidden),
+                   fmt::format("The application {} is confined. Remove that setting, or set host_access = "
+                               "true for it under applications in cluster.tfvars. Whoever can deploy it is then "
+                               "root on the workers.",
+                               app_)}};
   }
 
   // No application's name has an underscore, so no other has this prefix.

@@ -24,6 +24,15 @@ Failure<Error> access_error(Error error) {
 
 }  // namespace
 
+std::string restic_repository(const aws::Client& client, const BackupSettings& backups, const std::string& app,
+                              const std::string& key) {
+  std::string endpoint = aws::custom_endpoint(client.config(), "s3", "s3");
+  if (endpoint.empty())
+    endpoint =
+        fmt::format("https://s3.{}.{}", backups.region, client.partitions().of_region(backups.region).dns_suffix);
+  return fmt::format("s3:{}/{}/{}", endpoint, backups.bucket, restic_folder(app, key));
+}
+
 Task<Result<RunAccess>> DataAccess::with_password(RunAccess access, std::string identity, std::string password) {
   access.secret_name = "terrace-data-" + short_hash(identity);
   std::string path = docker_path("/secrets", {{"label", {kDataRunLabel}}});
@@ -82,11 +91,7 @@ Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSe
   if (!found.ok()) co_return access_error(found.error());
   const std::optional<std::string>& password = *found;
   if (!password) co_return fail_with(Error::kRefused, "Parameter Store does not have the repository's password");
-  std::string endpoint = aws::custom_endpoint(client_.config(), "s3", "s3");
-  if (endpoint.empty())
-    endpoint =
-        fmt::format("https://s3.{}.{}", backups.region, client_.partitions().of_region(backups.region).dns_suffix);
-  const std::string repository = fmt::format("s3:{}/{}/{}", endpoint, backups.bucket, restic_folder(app, key));
+  const std::string repository = restic_repository(client_, backups, app, key);
   access.environment = {{"RESTIC_REPOSITORY", repository},
                         {"RESTIC_PASSWORD_FILE", "/run/secrets/password"},
                         {"RESTIC_CACHE_DIR", "/tmp/cache"},

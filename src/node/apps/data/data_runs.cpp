@@ -110,6 +110,14 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
   }
 }
 
+std::map<std::string, std::string> import_variables(const ImportedData& data) {
+  return {{"IMPORTS", "true"},
+          {"OWNER", data.owner},
+          {"KEEPS_OWNERS", data.keeps_owners ? "true" : ""},
+          {"FILE_MODE", data.file_mode},
+          {"FOLDER_MODE", data.folder_mode}};
+}
+
 Json script_container(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
   const DataStep& step = job.step();
   const bool is_postgres = needs_database(step.kind);
@@ -122,6 +130,7 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
       // restic tells by it whether a lock is that of a dead process.
       {"Hostname", run_of(job).id}};
   access.environment.merge(script_variables(view, book, job));
+  if (job.request.imported) access.environment.merge(import_variables(*job.request.imported));
   access.environment["NODE"] = step.instance;
   if (book.apps.contains(job.request.app))
     access.environment["DEAD_RUNS"] = joined(book.apps.at(job.request.app).dead_runs, " ");

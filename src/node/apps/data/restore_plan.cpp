@@ -220,6 +220,9 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
     std::ranges::copy(plan_claim(view, fetch.instance, added), std::back_inserter(steps));
   }
   const std::string loader = source.database ? TRY(any_node(view)) : "";
+  const DataStep fetch_dump{DataStep::kFetchDump, loader, {}, source.database.value_or(BackupPart()).snapshot};
+  // An operator's dump is read once while the application still runs.
+  if (source.database && request.imported) steps.push_back(fetch_dump);
   if (source.database) steps.push_back({DataStep::kConnect, loader});
   steps.push_back({DataStep::kStop});
   const auto has_files = [&](const VolumeCopy& copy) {
@@ -229,9 +232,8 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   if (has_data && !request.skips_backup) std::ranges::copy(TRY(plan_backup(view, app)), std::back_inserter(steps));
   add_as(steps, fetches, DataStep::kFetch);
   // The database goes first: it can still refuse.
-  if (source.database)
-    steps.insert(steps.end(),
-                 {{DataStep::kFetchDump, loader, {}, source.database->snapshot}, {DataStep::kLoad, loader}});
+  if (source.database && !request.imported) steps.push_back(fetch_dump);
+  if (source.database) steps.push_back({DataStep::kLoad, loader});
   add_as(steps, fetches, DataStep::kSwitch);
   add_as(steps, fetches, DataStep::kSwap);
   steps.push_back({DataStep::kRedeploy});

@@ -42,6 +42,8 @@ std::string step_text(const DataJob& job) {
       {Kind::kForget, "Pruning the repository on {node}"},
       {Kind::kOther, "Taking a step of a later version"}};
   const DataStep& step = job.step();
+  if (step.kind == Kind::kConnect && job.request.imported)
+    return "Checking the dump and the database on " + step.instance;
   return fmt::format(
       fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
       fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));

@@ -8,6 +8,14 @@ export PGPASSWORD LC_ALL=C
 cd /database
 partly_loaded=70 # kPartlyLoaded
 not_tried=71     # kNotTried
+archive=database.dump
+script=
+# An operator's dump is a folder, an archive, or SQL that terrace has prepared (cluster/apps/sql_dump.h).
+if [ -n "${IMPORTS:-}" ]; then
+  archive=import
+  [ -e import/toc.dat ] || archive=import/dump.archive
+  [ -e "$archive" ] || script=import/dump.sql
+fi
 
 fail() {
   echo "Fatal: $*"
@@ -111,10 +119,12 @@ choose_entries() {
     WHERE nspowner NOT IN (TABLE me) OR oid IN (SELECT schema FROM foreign_objects)" >/tmp/schemas
   query "SELECT CASE relkind WHEN 'S' THEN 'SEQUENCE ' ELSE 'TABLE ' END || nspname || ' ' || relname
     FROM foreign_tables JOIN pg_namespace ON pg_namespace.oid = relnamespace" >/tmp/tables
-  pg_restore --create --list --verbose database.dump >/tmp/entries
-  for list in objects grants kept; do : >/tmp/$list; done
+  for list in objects grants kept left; do : >/tmp/$list; done
+  [ -z "$script" ] || return 0
+  [ -z "${IMPORTS:-}" ] || : >/tmp/owners # its roles are those of another server
+  pg_restore --create --list --verbose "$archive" >/tmp/entries
   # An entry is "ID; OID OID TYPE SCHEMA NAME OWNER". A comment with the IDs that it depends on may follow.
-  awk -F '[ ]' 'FILENAME == "/tmp/owners" { is_foreign[$0] = 1; next }
+  awk -F '[ ]' -v imports="${IMPORTS:-}" 'FILENAME == "/tmp/owners" { is_foreign[$0] = 1; next }
     FILENAME == "/tmp/schemas" { stays["SCHEMA - " $0] = stays["COMMENT - SCHEMA " $0] = 1; next }
     FILENAME == "/tmp/tables" { is_present[$0] = 1; next }
     function take() { print line >(entry ~ /^(ACL|DEFAULT ACL|COMMENT - SCHEMA) / ? "/tmp/grants" : "/tmp/objects") }
@@ -126,24 +136,38 @@ choose_entries() {
     }
     { line = entry = $0; owner = $NF; is_left = 0; sub(/^[0-9; ]*/, "", entry); sub(/ [^ ]*$/, "", entry) }
     { seen[entry] = 1 }
-    entry ~ /^DATABASE - / { source = owner }
+    entry ~ /^DATABASE - / && !imports { source = owner }
     entry in stays || entry ~ /^(DATABASE|(ACL|COMMENT) - (DATABASE|EXTENSION)) / { next }
-    owner == source || entry ~ /^SCHEMA - / { take(); next }
-    entry ~ /^(EVENT TRIGGER|PUBLICATION|SUBSCRIPTION|DEFAULT ACL) / { next }
+    (owner == source && !imports) || entry ~ /^SCHEMA - / { take(); next }
+    entry ~ /^(EVENT TRIGGER|PUBLICATION|SUBSCRIPTION) - / { print entry >"/tmp/left" }
+    entry ~ /^(COMMENT - )?(EVENT TRIGGER|PUBLICATION|SUBSCRIPTION|DEFAULT ACL) / { next }
     # Rows without a definition are those of an extension.
-    entry ~ /^(TABLE DATA|SEQUENCE SET) / { table = entry; sub(/ [A-Z]* /, " ", table); if (!(table in seen)) next }
+    entry ~ /^(TABLE DATA|SEQUENCE SET) / {
+      table = entry; sub(/ [A-Z]* /, " ", table)
+      if (!(table in seen)) { print entry >"/tmp/left"; next }
+    }
     !(owner in is_foreign) { take(); next }
     entry ~ /^(TABLE|SEQUENCE) / && $5 !~ /^(DATA|ATTACH|SET|OWNED)$/ && !(entry in is_present) { adopt(); next }
     entry ~ /^TABLE / && entry in is_present { print substr(entry, 7) >"/tmp/kept" }
     { is_left = 1 }
   ' /tmp/owners /tmp/schemas /tmp/tables /tmp/entries
   sed -i 's/ /./' /tmp/kept
+  [ -z "${IMPORTS:-}" ] || : >/tmp/grants
+}
+
+# read_dump LIST [--single-transaction]
+read_dump() {
+  if [ -n "$script" ]; then
+    cat "$script" && echo "${2:+COMMIT;}"
+  else
+    pg_restore --no-owner --no-tablespaces --file=- --use-list "$@" "$archive"
+  fi
 }
 
 # script_of LIST [OPTION]: prints the SQL of these entries. /tmp/read shows that it is complete.
 script_of() {
   rm -f /tmp/read
-  { pg_restore --no-owner --file=- --use-list "$@" database.dump 2>/tmp/errors && touch /tmp/read; } | {
+  { read_dump "$@" 2>/tmp/errors && touch /tmp/read; } | {
     # Servers before 17 lack this setting. It is in the header, before any data.
     while IFS= read -r line; do
       [ "$line" = 'SET transaction_timeout = 0;' ] || printf '%s\n' "$line"
@@ -181,33 +205,59 @@ restore_grants_and_settings() {
     script_of /tmp/grants | sed 's/^\(ALTER DEFAULT PRIVILEGES\) FOR ROLE [^ ]*/\1/'
     echo 'ALTER DATABASE :"DBNAME" RESET ALL;'
     grep '^[0-9; ]* DATABASE ' /tmp/entries >/tmp/settings
-    pg_restore --create --use-list=/tmp/settings --file=- database.dump |
+    pg_restore --create --use-list=/tmp/settings --file=- "$archive" |
       sed -n 's/^ALTER DATABASE [^ ]* SET /ALTER DATABASE :"DBNAME" SET /p'
   } | sql --output=/dev/null --set=ON_ERROR_STOP=off >/tmp/loaded 2>&1
   sed -En 's/.*(ERROR|FATAL|error): *//p' /tmp/loaded | sort -u >/tmp/found
   warn "Not all grants and settings of the database were restored" /tmp/found
 }
 
-load() {
+refuse_dependents() {
   dependents >/tmp/found
   [ ! -s /tmp/found ] ||
     fail "the administrator must first give these objects to the application, or drop them: $(some_of /tmp/found)"
+}
+
+# Prints the extensions that the dump creates.
+extensions() {
+  sed -n 's/^[0-9; ]* EXTENSION - \(.*\) $/\1/p' /tmp/objects
+  [ -z "$script" ] || sed -n 's/^-- Name: \(.*\); Type: EXTENSION; .*/\1/p' "$script"
+}
+
+try_extensions() {
+  extensions | sed 's/"/""/g; s/.*/BEGIN; CREATE EXTENSION IF NOT EXISTS "&" CASCADE; ROLLBACK;/' | sql
+}
+
+# Finds what it can before the application is stopped.
+connect() {
+  refuse_dependents
+  [ -n "${IMPORTS:-}" ] || return 0
+  [ -n "$script" ] || pg_restore --file=/dev/null "$archive" 2>/tmp/errors ||
+    fail "the dump can't be read: $(sed 's/^pg_restore: error: //; q' /tmp/errors)"
+  choose_entries
+  [ -n "$script" ] || grep -q '^[0-9; ]* TABLE ' /tmp/objects ||
+    fail "the dump creates no table. Make it without --data-only and --section"
+  try_extensions
+}
+
+load() {
+  refuse_dependents
   publications >/tmp/publications
   choose_entries
   drop_script >/tmp/drop
-  echo 'BEGIN;' >/tmp/first # only pg_restore's last line commits it
+  echo 'BEGIN;' >/tmp/first # only the script's last line commits it
   if ! replace_objects --single-transaction; then
     grep -q '^HINT: .*max_locks_per_transaction' /tmp/loaded || { cat /tmp/loaded && exit 1; }
     # The server can't lock so many tables at once. Nothing is dropped while an extension is missing.
-    sed -n 's/^[0-9; ]* EXTENSION - \(.*\) $/BEGIN; CREATE EXTENSION IF NOT EXISTS "\1" CASCADE; ROLLBACK;/p' \
-      /tmp/objects | sql || exit 1
+    try_extensions || exit 1
     query "SELECT format('DROP TABLE IF EXISTS %s CASCADE;', oid::regclass) FROM pg_class
       WHERE relowner IN (TABLE me) AND relkind = 'r' AND relpersistence <> 't' AND oid NOT IN (TABLE in_extensions)" \
       >/tmp/first
     replace_objects || { cat /tmp/loaded && exit $partly_loaded; }
   fi
   set +e # from here on, a failure would say that the data is as it was
-  restore_grants_and_settings
+  [ -n "$script" ] || restore_grants_and_settings
+  [ -z "${IMPORTS:-}" ] || warn "These parts of the dump were left out" /tmp/left
   warn "These tables were not restored, because another role owns them" /tmp/kept
   warn "Add the application's tables to these publications again" /tmp/publications
   echo "result identity="
@@ -239,7 +289,7 @@ trial() {
 }
 
 case $1 in
-  connect) query 'SELECT 1' >/dev/null ;;
+  connect) connect ;;
   dump) dump ;;
   load) load ;;
   trial) trial ;;

@@ -203,6 +203,25 @@ fetch() {
   (cd "$into" && on_root "/volumes/$1" backup --exclude "$into/$1/*" "$1")
 }
 
+# import_folder VOLUME: fetches an operator's folder. Its extended attributes are those of another machine.
+import_folder() {
+  into=$1/$stage/new/folder
+  mkdir -p "$into"
+  restore "$SNAPSHOT" --target "$into" --exclude "/$stage" --exclude-xattr '*'
+  owner=${OWNER:-$(stat -c %u:%g "$1")}
+  if [ -n "$KEEPS_OWNERS" ]; then chown "$owner" "$into"; else chown -hR "$owner" "$into"; fi
+  chmod "$(stat -c %a "$1")" "$into"
+  [ -z "$FILE_MODE" ] || find "$into" -type f -exec chmod "$FILE_MODE" {} +
+  [ -z "$FOLDER_MODE" ] || find "$into" -type d -exec chmod "$FOLDER_MODE" {} +
+}
+
+# It outlasts the dump of the backup that follows. PostgreSQL's runs can read only root's files.
+import_dump() {
+  rm -rf /database/import
+  restore "$SNAPSHOT" --target /database/import --exclude-xattr '*'
+  chown -hR 0:0 /database/import
+}
+
 discard() {
   rm -rf /volumes/*/$stage /database/database.*
 }
@@ -259,8 +278,12 @@ case $1 in
     ;;
   fetch)
     discard
-    restic cat tree --no-lock "$SNAPSHOT:/volumes" >/tmp/roots
-    for pair in $SOURCES; do fetch "${pair%=*}" "${pair#*=}"; done
+    if [ -n "${IMPORTS:-}" ]; then
+      import_folder /volumes/*
+    else
+      restic cat tree --no-lock "$SNAPSHOT:/volumes" >/tmp/roots
+      for pair in $SOURCES; do fetch "${pair%=*}" "${pair#*=}"; done
+    fi
     sync -f /volumes/*
     ;;
   fetch-dump)
@@ -269,11 +292,11 @@ case $1 in
       echo "Fatal: the dump would take more than half of the room that the node's disk has left"
       exit $not_tried
     fi
-    restore "$SNAPSHOT:/database" --target /database
+    if [ -n "${IMPORTS:-}" ]; then import_dump; else restore "$SNAPSHOT:/database" --target /database; fi
     sync -f /database
     ;;
   swap) for volume in /volumes/*; do swap "$volume"; done ;;
-  discard) discard ;;
+  discard) discard && rm -rf /database/import ;;
   erase) erase ;;
   check)
     restic list snapshots --no-lock >/tmp/snapshots || { cat /tmp/snapshots && exit 1; }

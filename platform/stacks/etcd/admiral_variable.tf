@@ -1,0 +1,1 @@
+../../shared/admiral_variable.tf

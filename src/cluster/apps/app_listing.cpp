@@ -1,0 +1,192 @@
+#include "cluster/apps/app_listing.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "cluster/account/listed_applications.h"
+#include "cluster/apps/secrets.h"
+#include "cluster/directory/values_file.h"
+#include "compose/https_label.h"
+#include "compose/syntax.h"
+#include "node/apps/deploy/admission.h"
+#include "node/apps/tasks/public_services.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// An application that is not listed has no login for the cluster's repositories.
+Status<> refuse_images_of_others(const Apps& apps, const node::StackSettings& settings, const DeployPlan& plan) {
+  const std::string& app = plan.app.name;
+  for (const auto& [name, service] : object_at(plan.app.package.composition.document, "services").items()) {
+    for (const auto& [owner, listed] : settings.applications) {
+      if (compose::repository_of(text_at(service, "image")) == listed.repository &&
+          !TRY(has_login(apps, listed.repository, true)))
+        return refuse(fmt::format("{} can't pull the image of the application {}", name, owner),
+                      fmt::format("{} is not listed. If this is the project of {}, add -name={}.", app, owner, owner));
+    }
+  }
+  return {};
+}
+
+// Without access to SSM, the swarm leader finds out.
+Result<bool> lacks_database(const Apps& apps, const LocalApp& app) {
+  const auto is_url = [](const auto& each) { return each.second.parameter == node::kDatabaseSecret; };
+  if (std::ranges::none_of(app.package.composition.secrets, is_url) || app.secrets.contains(node::kDatabaseSecret))
+    return false;
+  const auto stored = apps.read_parameter(apps.parameter_of(app.name, node::kDatabaseSecret));
+  if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
+  return stored.ok() && !stored->has_value();
+}
+
+Status<AppProblem> try_confinement(const Apps& apps, const DeployPlan& plan, bool has_database) {
+  const Cluster& cluster = apps.cluster;
+  const std::string repository = fmt::format("{}.dkr.ecr.{}.{}/{}/{}", cluster.aws().account_id, cluster.values.region,
+                                             cluster.aws().partition().dns_suffix, cluster.values.name, plan.app.name);
+  node::AppPackage package = plan.app.package;
+  PinnedImages images;
+  for (const std::string& service : plan.builds) images[service] = repository;
+  TRY(node::set_images(plan.app.name, package, images));
+  const ListedApp listed{"role", repository, "logs", "", has_database};
+  return node::check_listed(plan.app.name, package.composition, &listed);
+}
+
+std::string listing_advice(const MissingListing& missing, const std::string& entry) {
+  return fmt::format(
+      "Add this entry to applications in cluster.tfvars, and run \"terrace up {}\":\n\n"
+      "  applications = {{\n    {}\n  }}{}",
+      joined(missing.stacks(), " "), entry, missing.needs_database ? "\n  rds_engines = [\"postgres\"]" : "");
+}
+
+// The name of a folder may not be the one that the operator has listed.
+std::string other_name_advice(const node::StackSettings& settings, const AppsReport& report) {
+  for (const auto& [name, listed] : settings.applications) {
+    if (find_app(report, name) == nullptr) return fmt::format(" If this is the project of {0}, add -name={0}.", name);
+  }
+  return {};
+}
+
+struct WebPort {
+  std::string service;
+  int published = 0;
+  int target = 0;
+
+  // A project's own proxy goes first. The load balancer sends plain HTTP.
+  auto rank() const { return std::tuple(target == 443, published != 80, target != 80, published); }
+};
+
+std::optional<WebPort> web_port(const std::string& service, const nlohmann::json& entry) {
+  // Those of SSH, mail, databases, caches and queues.
+  static const std::set<int> kOthers = {22, 25, 465, 587, 1025, 1433, 3306, 5432, 5672, 6379, 9092, 9200, 11211, 27017};
+  WebPort port{service};
+  if (entry.is_object() && text_at(entry, "protocol") == "tcp") {
+    port.published = static_cast<int>(number_at(entry, "published"));
+    port.target = static_cast<int>(number_at(entry, "target"));
+  } else if (entry.is_string() &&
+             !RE2::FullMatch(entry.get<std::string>(), R"((\d+):(\d+))", &port.published, &port.target)) {
+    RE2::FullMatch(entry.get<std::string>(), R"((\d+))", &port.target);
+  }
+  return port.target == 0 || kOthers.contains(port.target) ? std::nullopt : std::optional(port);
+}
+
+}  // namespace
+
+Status<> check_listed_name(const std::string& name) {
+  constexpr size_t kLongestListedName = 32;
+  if (name.size() <= kLongestListedName && RE2::FullMatch(name, "[a-z0-9]+(-[a-z0-9]+)*"))
+    return checked(node::check_app_name(name));
+  return refuse(fmt::format("Invalid name \"{}\" for a listed application", name),
+                "Use up to 32 lower-case letters and digits, with single hyphens between them.");
+}
+
+std::string listing_entry(const std::string& app, bool has_database) {
+  // HCL reads other names as numbers, or as keywords.
+  const bool is_plain = app.front() >= 'a' && !has_word("for null true false", app);
+  return fmt::format("{} = {}", is_plain ? app : json_text(app), has_database ? "{ database = true }" : "{}");
+}
+
+std::vector<std::string> MissingListing::stacks() const {
+  if (needs_database) return {"rds", kApplicationsStack};
+  return {kApplicationsStack};
+}
+
+Result<std::optional<MissingListing>> find_missing_listing(const Apps& apps, const DeployPlan& plan) {
+  const std::string& app = plan.app.name;
+  const std::optional<node::StackSettings>& settings = apps.settings();
+  if (!settings && !plan.builds.empty())
+    return refuse("These credentials can't build images",
+                  "They may not read the cluster's settings. Use an operator's, or a deploy role.");
+  if (!settings || apps.listed(app) != nullptr) return std::optional<MissingListing>();
+  if (!plan.running) TRY(refuse_images_of_others(apps, *settings, plan));
+  const bool needs_database = TRY(lacks_database(apps, plan.app));
+  if (plan.builds.empty() && !needs_database) return std::optional<MissingListing>();
+  TRY(check_listed_name(app));
+  const std::string summary = plan.builds.empty() ? fmt::format("{} has no secret {}", app, node::kDatabaseSecret)
+                                                  : app + " has no repository for its images";
+  MissingListing missing{app, needs_database, {Error::kRefused, summary}, ""};
+  missing.reason = fmt::format("{} must be listed, so that it gets {}{}{}.{}", app,
+                               plan.builds.empty() ? "" : "a repository for its images",
+                               !plan.builds.empty() && needs_database ? " and " : "",
+                               needs_database ? "a database" : "", other_name_advice(*settings, plan.report));
+  if (needs_database)
+    missing.reason += fmt::format(" For a database elsewhere, first run \"terrace apps secret set {} {}\".", app,
+                                  node::kDatabaseSecret);
+  if (const Status<AppProblem> confined = try_confinement(apps, plan, needs_database); !confined.ok())
+    return refuse(
+        confined.error().summary,
+        fmt::format(
+            "{} A listed application is confined: it can't reach its node, or the data of others. Remove that "
+            "setting, and deploy again.\n\nOr give it host_access, so that whoever can deploy it is root on the "
+            "workers. {}",
+            missing.reason,
+            listing_advice(missing, fmt::format("{} = {{ {}host_access = true }}", json_text(app),
+                                                needs_database ? "database = true, " : ""))));
+  missing.error.detail = missing.reason + " " + listing_advice(missing, listing_entry(app, needs_database));
+  return std::optional(std::move(missing));
+}
+
+std::optional<std::map<std::string, std::string>> listing_values(Directory& directory, const std::string& text,
+                                                                 const MissingListing& missing) {
+  std::map<std::string, std::string> values;
+  const std::vector<ListedEntry> entries = listed_entries(directory.values());
+  if (const auto entry = std::ranges::find(entries, missing.app, &ListedEntry::name); entry != entries.end())
+    return entry->has_database || !missing.needs_database ? std::optional(values) : std::nullopt;
+  const std::optional<std::string> written = written_value(text, "applications");
+  const std::optional<std::string> longer =
+      with_entry(written.value_or("{}"), listing_entry(missing.app, missing.needs_database));
+  // The others come from the environment, and the file would hide them.
+  if (!longer || (!written && !entries.empty())) return std::nullopt;
+  values["applications"] = *longer;
+  if (!missing.needs_database) return values;
+  const bool is_chosen =
+      written_value(text, "rds_engines") || directory.was_created("rds") || !directory.can_read("rds");
+  std::vector<std::string> engines = is_chosen ? rds_engines(directory.values()) : std::vector<std::string>();
+  if (std::ranges::count(engines, "postgres") > 0) return values;
+  engines.insert(engines.begin(), "postgres");
+  values["rds_engines"] = fmt::format(R"(["{}"])", joined(engines, R"(", ")"));
+  return values;
+}
+
+std::string propose_public_label(const std::string& app, const node::Composition& composition,
+                                 const std::string& domain) {
+  if (domain.empty() || node::has_public_services(composition)) return {};
+  std::vector<WebPort> ports;
+  for (const auto& [name, service] : object_at(composition.document, "services").items()) {
+    for (const nlohmann::json& entry : list_at(service, "ports")) {
+      if (const std::optional<WebPort> port = web_port(name, entry)) ports.push_back(*port);
+    }
+  }
+  const WebPort best = ports.empty() ? WebPort{"SERVICE"} : std::ranges::min(ports, {}, &WebPort::rank);
+  return fmt::format(
+      "{} has no public address. To give it one, add this to its Compose file, and deploy again:\n"
+      "  services:\n    {}:\n      deploy:\n        labels:\n          {}: \"{}.{}:{}\"",
+      app, best.service, compose::kHttpsLabel, app, domain,
+      ports.empty() ? "PORT" : std::to_string(best.target == 443 ? 80 : best.target));
+}
+
+}  // namespace terrace::cluster

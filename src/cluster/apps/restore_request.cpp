@@ -1,0 +1,59 @@
+#include "cluster/apps/restore_request.h"
+
+#include <fmt/format.h>
+
+#include "compose/files.h"
+#include "node/apps/data/restore_scope.h"
+
+namespace terrace::cluster {
+
+Result<std::string> running_restore(Reporter& reporter, const DataReport& data, const RestoreIdentity& restore) {
+  for (const DataJobReport& job : data.jobs) {
+    if (job.app != restore.app || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
+    const std::string doing =
+        fmt::format("{} is being restored from {}{}", job.app, job.source, node::scope_options(job.scope));
+    if (job.source != restore.source || job.scope != restore.scope) {
+      if (!job.is_starting)
+        return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place.");
+      reporter.say(doing + ". That data is in place, and this restore replaces it.");
+      continue;
+    }
+    reporter.say(fmt::format("{} is already being restored from {}.", job.app, job.source));
+    return job.id;
+  }
+  return std::string();
+}
+
+std::string restore_job_id(const Cluster& cluster, const DataReport& data, const RestoreIdentity& restore) {
+  std::string previous;
+  for (const DataJobReport& job : data.jobs) {
+    if (job.app == restore.app && job.kind == DataJobKind::kRestore) previous = job.id;
+  }
+  // The leader forgets a job after two hours, and its ID must not come again.
+  const auto hour = std::chrono::floor<std::chrono::hours>(cluster.aws_time()).count();
+  return short_hash(fmt::format("{} {} {} {}{}", restore.app, restore.source, previous, hour,
+                                node::scope_options(restore.scope)))
+      .substr(0, 8);
+}
+
+Status<> check_stoppable(const std::vector<VolumeReport>& present, const std::string& app, const std::string& volume) {
+  for (const VolumeReport& each : present) {
+    if (each.name == volume && (each.app == app ? each.is_tied : each.is_used))
+      return refuse("Another application or a global service uses " + volume,
+                    "A restore can't stop it. Remove it for the time of the restore.");
+  }
+  return {};
+}
+
+Status<> confirm_restore(const Apps& apps, Question question, const RestoreConsent& consent, bool overwrites) {
+  const Values& values = apps.cluster.values;
+  if (consent.skips_backup) question.cluster_name = values.name;
+  if (!consent.is_approved) return apps.reporter.confirm(question);
+  if (!overwrites || !consent.skips_backup || consent.allows_data_loss || !values.flag("protect_data")) return {};
+  return refuse("This restore deletes data, which needs -allow-data-loss",
+                fmt::format("The cluster {} has protect_data = true. Nothing was changed. Leave out -skip-backup, or "
+                            "add -allow-data-loss.",
+                            values.name));
+}
+
+}  // namespace terrace::cluster

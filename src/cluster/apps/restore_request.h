@@ -1,0 +1,37 @@
+// What a restore of a backup and an import of an operator's data have in common.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/apps/apps.h"
+#include "records/data_jobs.h"
+
+namespace terrace::cluster {
+
+struct RestoreConsent {
+  bool skips_backup = false;
+  bool is_approved = false;
+  bool allows_data_loss = false;
+};
+
+// What makes two restores the same.
+struct RestoreIdentity {
+  std::string app;
+  std::string source;
+  RestoreScope scope;
+};
+
+// Returns the ID of the job that does the same restore, or an empty string. Fails while another one is in the way.
+Result<std::string> running_restore(Reporter& reporter, const DataReport& data, const RestoreIdentity& restore);
+
+// A command that is repeated before the leader has reported its job gets the same ID, and so no second restore.
+std::string restore_job_id(const Cluster& cluster, const DataReport& data, const RestoreIdentity& restore);
+
+// Fails if something writes to the volume that a restore of `app` can't stop.
+Status<> check_stoppable(const std::vector<VolumeReport>& present, const std::string& app, const std::string& volume);
+
+// Asks, unless `consent` has the answer. `overwrites` is whether present data is replaced.
+Status<> confirm_restore(const Apps& apps, Question question, const RestoreConsent& consent, bool overwrites);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,23 @@
+// The stacks that a cluster uses, if its values choose them: the variable optional_stacks is a list.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/cluster_directory.h"
+
+namespace terrace::cluster {
+
+// Returns whether terrace brings a stack of this name.
+bool is_platform_stack(const std::string& name);
+
+bool chooses_stacks(const Values& values);
+
+// Returns whether the values ask for the stack. That leaves out those that other stacks depend on.
+bool asks_for_stack(const Values& values, const std::string& stack);
+
+// Returns what `up`, `plan` and `doctor` work on without a name: the stacks that the values ask for, and those that
+// exist. An empty list stands for all.
+Result<std::vector<std::string>> wanted_stacks(Directory& directory);
+
+}  // namespace terrace::cluster

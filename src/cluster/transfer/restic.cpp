@@ -1,0 +1,183 @@
+#include "cluster/transfer/restic.h"
+
+#include <poll.h>
+
+#include <array>
+#include <csignal>
+
+#include <fmt/format.h>
+
+#include "base/encoding.h"
+#include "base/json_fields.h"
+#include "base/own_process.h"
+#include "base/text.h"
+#include "cluster/apps/backups.h"
+#include "cluster/wait.h"
+#include "node/apps/data/data_access.h"
+#include "records/bucket_store.h"
+#include "records/node_condition.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// What restic has printed: JSON for its progress and result, and text or JSON for errors.
+class ResticOutput {
+ public:
+  void take(std::string_view bytes) {
+    partial_ += bytes;
+    for (size_t end = 0; (end = partial_.find('\n')) != std::string::npos; partial_.erase(0, end + 1))
+      take_line(partial_.substr(0, end));
+  }
+
+  std::string progress;
+  std::string summary;
+  std::vector<std::string> errors;  // the first few, and the last
+
+ private:
+  void take_line(const std::string& line) {
+    constexpr size_t kKeptErrors = 4;
+    const nlohmann::json message =
+        nlohmann::json::parse(line.substr(std::min(line.find('{'), line.size())), nullptr, false);
+    const std::string type = message.is_object() ? text_at(message, "message_type") : "";
+    if (type == "summary") {
+      summary = json_text(message);
+    } else if (type == "status") {
+      progress = ": " + size_text(number_at(message, "bytes_done") + number_at(message, "bytes_restored"));
+    } else if (!trim(line).empty() && type != "initialized") {
+      std::string text =
+          type.empty() ? line : text_at(message, "message") + text_at(object_at(message, "error"), "message");
+      if (text.empty()) text = line;
+      if (errors.size() == kKeptErrors) errors.pop_back();
+      errors.push_back(one_line(to_utf8(text)));
+    }
+  }
+
+  std::string partial_;
+};
+
+// Writes what the pipe takes, and closes it at the end of the source, or if restic has.
+Status<> feed_pipe(Descriptor& pipe, std::string& pending, const Restic::Source& source) {
+  if (pending.empty()) pending = TRY(source());
+  const auto before = std::signal(SIGPIPE, SIG_IGN);
+  const ssize_t written = pending.empty() ? 0 : ::write(pipe.get(), pending.data(), pending.size());
+  const bool is_closed = written < 0 && errno != EAGAIN && errno != EINTR;
+  (void)std::signal(SIGPIPE, before);
+  if (written > 0) pending.erase(0, static_cast<size_t>(written));
+  if (written == 0 || is_closed) pipe.close();
+  return {};
+}
+
+}  // namespace
+
+Status<> require_restic(const Host& host) {
+  if (host.has_variable("PATH") && !find_program(host.environment.at("PATH"), "restic").empty()) return {};
+  return refuse("restic is not installed",
+                "It encrypts the data and carries it to and from the cluster. Install version 0.14 or later, for "
+                "example with \"sudo apt install restic\".");
+}
+
+Result<Restic> Restic::open(const Apps& apps, const std::string& app, const std::string& key,
+                            const std::string& password) {
+  const std::optional<BackupSettings> backups = apps.settings().value_or(node::StackSettings()).backups;
+  if (!backups) return refuse("These credentials can't reach the backups", "Use an operator's.");
+  aws::Backend& backend = apps.cluster.aws();
+  const aws::CredentialsResult keys = apps.cluster.loop.run(backend.credentials().credentials());
+  if (!keys.ok()) return refuse("No AWS credentials", keys.error().describe());
+  SpawnOptions options;
+  options.arguments = {"restic", "--no-cache", "--json"};
+  if (const std::string& bundle = backend.client().config().ca_bundle; !bundle.empty())
+    options.arguments.push_back("--cacert=" + join_path(working_directory(), bundle));
+  options.environment = {{"RESTIC_REPOSITORY", node::restic_repository(backend.client(), *backups, app, key)},
+                         {"RESTIC_PASSWORD", password},
+                         {"RESTIC_PROGRESS_FPS", "2"},
+                         {"AWS_DEFAULT_REGION", backups->region},
+                         {"AWS_ACCESS_KEY_ID", keys->access_key_id},
+                         {"AWS_SECRET_ACCESS_KEY", keys->secret_access_key},
+                         {"AWS_SESSION_TOKEN", keys->session_token}};
+  // These would be about the operator's own backups.
+  for (const char* name : {"REPOSITORY_FILE", "PASSWORD_FILE", "PASSWORD_COMMAND", "KEY_HINT", "AWS_ASSUME_ROLE_ARN"})
+    options.environment[std::string("RESTIC_") + name] = std::nullopt;
+  options.parent_death_signal = SIGINT;  // it then removes its lock
+  return Restic(apps, restic_folder(app, key) + "/config", std::move(options));
+}
+
+Result<std::string> Restic::run(const std::string& action, const std::vector<std::string>& arguments,
+                                const std::string& folder, const Source& source) const {
+  Result<Pipe, std::string> input = Pipe::open(), output = Pipe::open();
+  if (!input.ok() || !output.ok()) return Failure{action_failed(action, input.ok() ? output.error() : input.error())};
+  SpawnOptions options = options_;
+  options.arguments.insert(options.arguments.end(), arguments.begin(), arguments.end());
+  options.directory = folder;
+  options.input = input->reader.get();
+  options.output = options.errors = output->writer.get();
+  Result<Subprocess, std::string> child = Subprocess::spawn(options);
+  if (!child.ok()) return Failure{action_failed(action, "restic cannot be run: " + child.error())};
+  input->reader.close();
+  output->writer.close();
+  Descriptor& feed = input->writer;
+  ::fcntl(feed.get(), F_SETFL, O_NONBLOCK);
+  if (!source) feed.close();
+
+  ResticOutput said;
+  Status<> fed;
+  std::string pending;
+  std::array<char, 4096> buffer{};
+  while (true) {
+    std::array<pollfd, 2> ends = {{{output->reader.get(), POLLIN, 0}, {fed.ok() ? feed.get() : -1, POLLOUT, 0}}};
+    ::poll(ends.data(), ends.size(), 500);
+    if (ends[1].revents != 0) {
+      fed = feed_pipe(feed, pending, source);
+      if (!fed.ok()) child->signal(SIGINT);
+      if (!fed.ok()) feed.close();
+      if (ends[0].revents == 0) continue;
+    }
+    const ssize_t got = ends[0].revents == 0 ? -1 : ::read(ends[0].fd, buffer.data(), buffer.size());
+    if (got == 0) break;
+    if (got > 0) said.take({buffer.data(), static_cast<size_t>(got)});
+    apps_.reporter.progress(action + said.progress);
+    pause(apps_.cluster.loop, apps_.reporter, std::chrono::milliseconds(1));  // the loop draws the progress
+  }
+  const ExitStatus status = child->wait();
+  apps_.reporter.progress("");
+  TRY(fed);
+  if (status.success()) return said.summary;
+  return fail_with(
+      Error::kOther, action + " failed",
+      fmt::format("restic ended with {}:\n  {}\n\nThe application's data is as it was. Fix the cause, and run "
+                  "the same command again.",
+                  status.text(), joined(said.errors, "\n  ")));
+}
+
+Status<> Restic::create_if_missing() const {
+  BucketStore bucket(apps_.cluster.aws().client(), backup_bucket(apps_), advised);
+  if (TRY(apps_.run("Listing " + bucket.bucket(), bucket.list_keys(config_key_))).empty())
+    TRY(run("Creating the repository", {"init"}));
+  return {};
+}
+
+Result<BackupPart> Restic::save(const std::vector<std::string>& arguments, const std::string& folder,
+                                const Source& source) const {
+  // With --force it trusts no time of a file. It still uploads only what the repository lacks.
+  std::vector<std::string> all = {"backup", "--force", "--host=import", fmt::format("--tag={}", node::kDraftTag)};
+  all.insert(all.end(), arguments.begin(), arguments.end());
+  const nlohmann::json summary = nlohmann::json::parse(TRY(run("Uploading", all, folder, source)), nullptr, false);
+  if (!summary.is_object() || text_at(summary, "snapshot_id").empty())
+    return fail_with(Error::kOther, "Uploading failed", "restic has named no snapshot. Install version 0.14 or later.");
+  return BackupPart{text_at(summary, "snapshot_id"), number_at(summary, "total_bytes_processed")};
+}
+
+Result<BackupPart> Restic::save_folder(const std::string& folder) const {
+  return save({"."}, folder, {});
+}
+
+Result<BackupPart> Restic::save_stream(const std::string& name, const Source& source) const {
+  return save({"--stdin", "--stdin-filename=" + name}, "", source);
+}
+
+Status<> Restic::fetch(const std::string& snapshot, const std::string& path, const std::string& target) const {
+  TRY(run("Downloading", {"restore", "--no-lock", "--verify", "--include=" + path, "--target=" + target, snapshot}));
+  return {};
+}
+
+}  // namespace terrace::cluster

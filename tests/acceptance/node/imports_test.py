@@ -1,0 +1,216 @@
+"""`apps import` and `apps copy` with the real pg_dump, restic and PostgreSQL. The test stands in for the swarm's leader,
+and runs the nodes' scripts. lab/Installed runs the whole job."""
+
+import bz2
+import contextlib
+import gzip
+import hashlib
+import hmac
+import json
+import lzma
+import os
+import pathlib
+import random
+import subprocess
+import tempfile
+import unittest
+from collections.abc import Callable
+
+import cluster
+import data_scripts
+import missing
+import reports
+import world
+from postgres_case import PostgresCase, prefix
+
+RESTIC = (data_scripts.PROGRAMS / "restic").resolve()
+SOURCE = """CREATE ROLE "old owner"; CREATE EXTENSION citext; CREATE SCHEMA "My App" AUTHORIZATION "old owner";
+    CREATE TABLE "My App".notes (id serial PRIMARY KEY, body citext); ALTER TABLE "My App".notes OWNER TO "old owner";
+    INSERT INTO "My App".notes (body) VALUES (E'it''s \\ ü\nCOMMIT;\nALTER TABLE a OWNER TO b;\n\\.\n');
+    CREATE FUNCTION twice(int) RETURNS int LANGUAGE plpgsql AS $f$ BEGIN RETURN $1 * 2;
+COMMIT;
+END $f$; GRANT SELECT ON "My App".notes TO reports; CREATE TABLE files AS SELECT lo_from_bytea(0, 'a') AS id;
+    CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+    CREATE EVENT TRIGGER audit ON sql_drop EXECUTE FUNCTION audit(); COMMENT ON EVENT TRIGGER audit IS 'a';
+    CREATE TABLE noise AS SELECT md5(n::text) FROM generate_series(1, 9000) AS n"""
+CONTENTS = """SELECT md5(body::text), lo_get(files.id), md5(prosrc), last_value, (SELECT count(*) FROM noise),
+    to_regclass('present') FROM "My App".notes, files, pg_proc, "My App".notes_id_seq WHERE proname = 'twice'"""
+
+
+class Imports(PostgresCase, reports.Reports):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.moto = cls.enterClassContext(contextlib.closing(world.Moto()))
+        values = "applications = { shop = { database = true } }\n"
+        made = cluster.Cluster(cls.moto.endpoint, values, (*cluster.FIVE, "backups", "applications"))
+        cls.terrace = cls.enterClassContext(contextlib.closing(made)).terrace
+        cls.terrace("up", "-auto-approve", "backups", "applications")
+        cls.terrace.environment["PATH"] = f"{data_scripts.PROGRAMS}:{os.environ['PATH']}"
+        cls.terrace.environment["RESTIC_PASSWORD_FILE"] = "/the/operators/own"
+        cls.client = staticmethod(world.session(cls.moto.endpoint))
+        cls.s3 = cls.client("s3")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="imports-")))
+        self.worker = data_scripts.Node(self.folder / "worker", "restic.sh", self.server)
+        self.volume = self.worker.root / "volumes/shop_uploads"
+        self.volume.mkdir(parents=True)
+
+    def fill_source(self) -> None:
+        self.sql("CREATE DATABASE source", "admin", "postgres")
+        self.addCleanup(self.sql, 'DROP DATABASE source; DROP ROLE "old owner"', "admin", "postgres")
+        self.sql(SOURCE, "admin", "source")
+
+    def dump(self, name: str, *options: str, compress: Callable[[bytes], bytes] | None = None) -> pathlib.Path:
+        path = self.folder / name
+        pg_dump = [prefix(self.version) / "bin/pg_dump", "-h", self.server, "-U", "admin", "-f", path]
+        subprocess.run([*pg_dump, *options, "source"], check=True, capture_output=True)
+        if compress:
+            path.write_bytes(compress(path.read_bytes()))
+        return path
+
+    def request(self, *words: object, expect: int = 0, jobs: tuple[dict, ...] = ()) -> dict:
+        """Returns the request that the command has stored, and takes it away."""
+        report = json.loads((world.ROOT / "tests/fixtures/records/etcd-apps-status.json").read_text())
+        volume = {"name": "shop_uploads", "app": "shop", "instance": "i-1", "id": "a", "services": ["web"]}
+        data = {"backups": True, "volumes": [volume | {"supported": True}], "jobs": jobs}
+        self.put("apps/status", report | {"time": reports.ago(0), "data": data, "features": ["import"]})
+        self.said = self.terrace("apps", *map(str, words), "-auto-approve", "-detach", expect=expect)
+        listed = self.s3.list_objects_v2(Bucket=reports.BUCKET, Prefix="etcd/apps/jobs/").get("Contents", [])
+        self.assertEqual(len(listed), 0 if expect or jobs else 1, self.said)
+        for each in listed:
+            request = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key=each["Key"])["Body"])
+            self.s3.delete_object(Bucket=reports.BUCKET, Key=each["Key"])
+            return request
+        return {}
+
+    def run_restic(self, step: str, request: dict) -> None:
+        source, files = request["source"], request["imported"]
+        secret = self.client("ssm").get_parameter(Name="/harbor/backups/key", WithDecryption=True)["Parameter"]["Value"]
+        variables = {name: value for name, value in self.terrace.environment.items() if name.startswith("AWS_")} | {
+            "RESTIC_REPOSITORY": f"s3:{self.moto.endpoint}/{world.ACCOUNT}-harbor-backups/restic/shop/{source['key']}",
+            "RESTIC_PASSWORD": hmac.new(secret.encode(), b"shop", hashlib.sha256).hexdigest(),
+            "RESTIC_CACHE_DIR": "/tmp/cache",
+            "AWS_DEFAULT_REGION": world.REGION,
+            "SNAPSHOT": (source.get("database") or source["parts"][0])["snapshot"],
+            "IMPORTS": "true",
+            "KEEPS_OWNERS": "true" * files.get("keep_owners", False),
+        }
+        variables |= {name.upper(): files.get(name, "") for name in ("owner", "file_mode", "folder_mode")}
+        run = self.worker.start(step, RESTIC.parents[1], **variables)
+        output = run.communicate()[0]
+        self.assertEqual(run.returncode, 0, output)
+
+    def load(self, path: pathlib.Path) -> str:
+        """Returns the step that has failed, if any."""
+        self.run_restic("fetch-dump", self.request("import", "shop", path))
+        subprocess.run(["rm", "-rf", self.node.root / "database/import"], check=True)
+        (self.worker.root / "database/import").rename(self.node.root / "database/import")
+        for step in "connect", "load":
+            login = {"PGHOST": "/shared", "PGUSER": "shop_a", "PGDATABASE": "shop"}
+            run = self.node.start(step, prefix(self.version), IMPORTS="true", **login)
+            self.said += run.communicate()[0]
+            if run.returncode:
+                return step
+        return ""
+
+    def test_each_form_of_pg_dump(self) -> None:
+        self.fill_source()
+        for path in (
+            self.dump("plain", "--clean", "--create", "--verbose"),
+            self.dump("inserts.gz", "--inserts", "--compress=1", "--use-set-session-authorization"),
+            self.dump("custom.xz", "--format=custom", compress=lzma.compress),
+            self.dump("tar.bz2", "--format=tar", compress=bz2.compress),
+            self.dump("folder", "--format=directory"),
+        ):
+            with self.subTest(path.name):
+                self.sql("CREATE TABLE IF NOT EXISTS present ()")
+                self.assertEqual(self.load(path), "", self.said)
+                self.assertEqual(self.sql(CONTENTS), self.sql(CONTENTS, "admin", "source"))
+                self.assertRegex(self.said, "Warning: .*EVENT TRIGGER.* audit")
+
+    def test_a_damaged_or_foreign_dump_changes_nothing(self) -> None:
+        self.fill_source()
+        self.sql("CREATE TABLE present AS SELECT 1")
+        plain = self.dump("plain").read_bytes()
+        packed = gzip.compress(plain)
+        for content in (
+            b"",
+            plain[: len(plain) // 2],
+            packed[:-9],
+            packed[:-8] + bytes(4) + packed[-4:],
+            lzma.compress(plain)[:-20],
+            plain.decode().encode("utf-16"),
+            self.dump("rows", "--data-only").read_bytes(),
+            b"-- MySQL dump 10.13\n",
+            b"--\n-- PostgreSQL database cluster dump\n--\n" + plain,
+            random.Random(1).randbytes(999),
+        ):
+            (self.folder / "wrong").write_bytes(content)
+            self.request("import", "shop", self.folder / "wrong", expect=1)
+        for path in self.folder / "missing", self.folder, "":
+            self.request("import", "shop", path, expect=1)
+
+        cut = self.dump("cut", "--format=custom")
+        os.truncate(cut, cut.stat().st_size - 100)
+        self.assertEqual(self.load(cut), "connect")
+        self.assertEqual(self.load(self.dump("rows", "--format=custom", "--data-only")), "connect")
+        (self.folder / "wrong").write_bytes(plain.replace(b"ADD CONSTRAINT", b"ADD NONSENSE"))
+        self.assertEqual(self.load(self.folder / "wrong"), "load")
+        self.sql("CREATE EXTENSION pageinspect", "admin", "source")
+        self.assertEqual(self.load(self.dump("extension")), "connect")
+        self.assertEqual(self.sql("SELECT *, to_regclass('noise') FROM present"), "1|")
+
+    def test_a_folder_with_its_owners_and_modes(self) -> None:
+        uploads = self.folder / "up loads"
+        (uploads / "sub/.terrace-restore").mkdir(parents=True, mode=0o750)
+        (uploads / ".terrace-restore").mkdir()
+        (uploads / "sub/a\nb").write_text("a")
+        (uploads / "sub/a\nb").chmod(0o640)
+        (uploads / "sub").chmod(0o710)
+        (uploads / "link").symlink_to("/etc/passwd")
+        subprocess.run(["chown", "-hR", "501:20", uploads], check=True)
+        os.chown(self.volume, 33, 34)
+        for options, owner, modes in (
+            ((), "33:34", ("640", "710")),
+            (("-owner=keep",), "501:20", ("640", "710")),
+            (("-owner=7:8", "-file-mode=600", "-folder-mode=0755"), "7:8", ("600", "755")),
+        ):
+            (self.volume / "present").touch()
+            request = self.request("copy", *options, uploads, "shop:uploads")
+            self.run_restic("fetch", request)
+            self.run_restic("swap", request)
+            self.assertEqual(sorted(os.listdir(self.volume)), ["link", "sub"])
+            found = [(self.volume / each).lstat() for each in ("sub/a\nb", "sub", "link", ".")]
+            self.assertEqual({f"{each.st_uid}:{each.st_gid}" for each in found}, {owner})
+            self.assertEqual(tuple(f"{each.st_mode & 0o777:o}" for each in found[:2]), modes)
+
+        job = {"id": "12345678", "kind": "restore", "app": "shop", "state": "active", "only": ["shop_uploads"]}
+        running = (job | {"source": request["source"]["id"]},)
+        self.request("copy", *options, uploads, "shop:uploads", jobs=running)
+        (uploads / "new").touch()
+        self.request("copy", *options, uploads, "shop:uploads", jobs=running, expect=1)
+
+    def test_wrong_copies_are_refused(self) -> None:
+        (self.folder / "empty").mkdir()
+        for words in (
+            (self.folder / "empty", "shop:uploads"),
+            ("", "shop:uploads"),
+            (self.folder, "shop:"),
+            (self.folder, "shop:other"),
+            (self.folder, "blog:uploads"),
+            ("shop:uploads", "shop:uploads"),
+            *((each, self.folder, "shop:uploads") for each in ("-owner=www", "-owner=", "-file-mode=a+r", "-node=i-2")),
+            ("-skip-backup", self.folder, "shop:uploads"),
+        ):
+            self.request("copy", *words, expect=1)
+        self.terrace("apps", "copy", "shop:uploads", str(self.folder), expect=1)
+
+
+if __name__ == "__main__":
+    missing.require_root()
+    if not RESTIC.exists() or not (prefix(Imports.version) / "bin/psql").exists():
+        missing.skip_all("restic and PostgreSQL are not installed")
+    unittest.main()
