@@ -5,7 +5,7 @@ https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_
 
 An object is young for at most YOUNG seconds. A client can doubt "not found" only for an object that it created. So all
 objects become old when the next client starts, which terrace does with GetCallerIdentity. For the same reason deletions
-never fail: for them, "not found" means success."""
+never fail: for them, "not found" means success. Under a policy, the first change of a young EC2 object is denied."""
 
 import dataclasses
 import re
@@ -349,6 +349,17 @@ class LateAnswers:
         for each in missed:
             each.missed_by.add(f"{call.service}:{call.operation}")
         return missed
+
+    def hides_tags(self, call: Call) -> bool:
+        """Returns whether IAM does not see the tags of a young EC2 object yet. It does at the object's second change."""
+        if call.service != "ec2" or call.operation.startswith("Describe") or REMOVAL.match(call.operation):
+            return False
+        named = {text for _, text in texts(call.asked)}
+        young = [each for each in self.young if time.monotonic() - each.born < YOUNG and named & {*each.names}]
+        hidden = [each for each in young if "ec2" in each.kind.errors and "iam" not in each.missed_by]
+        for each in hidden:
+            each.missed_by.add("iam")
+        return bool(hidden)
 
     def check(self, call: Call) -> None:
         """Raises "not found" if the request names a young object for the first time."""

@@ -66,8 +66,12 @@ class Strict:
         if call.operation == "PutBucketPolicy":  # the only S3 operation with a JSON body
             call.asked["Policy"] = request.body.decode()
         self.checked += 1
+        is_late = False
         try:
             strict_policies.check(call, request)
+            if self.late.enabled and strict_policies.identity(call, request) and self.late.hides_tags(call):
+                is_late = True
+                raise strict_models.Rejected("UnauthorizedOperation", "You are not authorized to perform this operation.")
             strict_models.check(call)
             trust_policies.check(call, request)
             strict_rules.check(call)
@@ -80,7 +84,7 @@ class Strict:
                 raise strict_models.Rejected("DryRunOperation", "Request would have succeeded, but DryRun flag is set.")
             status, headers, content = self.execute(call, environ, request)
         except strict_models.Rejected as error:
-            self.refused[f"{call.service}:{call.operation} {error.code}"] += 1
+            self.refused[f"{call.service}:{call.operation} {'late' if is_late else error.code}"] += 1
             answer = get_serializer_class(call.service, call.protocol)(call.model).serialize(error)
             status = f"{STATUS.get(error.code, answer['status_code'])} Refused"
             headers, content = (

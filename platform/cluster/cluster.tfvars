@@ -159,6 +159,9 @@ backups = "@BACKUPS@"
 # An AWS account can have only one IAM identity provider for GitHub. Set this to false if yours already has one.
 # github_provider = true
 
+# CI jobs with terrace 0.1.0 need deploy roles that may list the names of all objects in two buckets.
+# wide_deploy_roles = false
+
 # The image with psql that the cluster runs to create the applications' databases.
 # psql_image = "public.ecr.aws/docker/library/postgres:17-alpine"
 

@@ -135,6 +135,8 @@ Task<Result<bool, ApiError>> remove_object(S3Caller s3, std::string bucket, std:
   bool removed = false;
   for (const char* kind : {"Versions", "DeleteMarkers"}) {
     Json versions = listed->value(kind, Json::array());
+    // S3 lists the newest first. Deleting that would make an older version current again.
+    std::reverse(versions.begin(), versions.end());
     for (const Json& version : versions) {
       if (text_at(version, "Key") != key) continue;
       Json one = request(bucket, key);

@@ -103,7 +103,8 @@ bool contains(const std::array<std::string_view, N>& list, std::string_view text
 
 RetryKind classify(const ApiError& error) {
   if (error.kind == ApiError::Kind::kResponse) return RetryKind::kForeign;
-  if (contains(kThrottlingCodes, error.code) || error.status == 429) return RetryKind::kThrottled;
+  const bool is_quota = error.operation == "RequestCertificate" && error.code == "LimitExceededException";
+  if ((contains(kThrottlingCodes, error.code) && !is_quota) || error.status == 429) return RetryKind::kThrottled;
   if (contains(kTransientCodes, error.code)) return RetryKind::kTransient;
   bool foreign = error.code == std::to_string(error.status);
   switch (error.status) {

@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "aws/to_error.h"
 #include "base/text.h"
 
 namespace terrace::aws {
@@ -129,13 +130,19 @@ Task<ApiResult> YoungObjects::call(Client& client, std::string service, std::str
   CallOptions options;
   options.region = std::move(region);
   bool maybe_done = false;
+  // IAM denies a request under a tag condition until it sees the new object's tags. Most denials are real, so this
+  // wait is short.
+  constexpr Duration kTagPropagation = std::chrono::seconds(10);
+  const Duration began = loop_.clock().monotonic();
   for (Backoff backoff(*this);;) {
     Task<ApiResult> sending = every_page ? client.call_all(service, operation, params, options)
                                          : client.call(service, operation, params, options);
     ApiResult result = co_await sending;
     if (result) co_return result;
     maybe_done = result.error().maybe_done = maybe_done || result.error().maybe_done;
-    if (!is_late(params, result.error())) co_return result;
+    const bool may_lack_tags = code_of(result.error()) == Error::kDenied &&
+                               loop_.clock().monotonic() - began < kTagPropagation && is_named_in(params);
+    if (!may_lack_tags && !is_late(params, result.error())) co_return result;
     const bool keep_waiting = co_await backoff.pause();
     if (!keep_waiting) co_return result;
   }

@@ -42,6 +42,8 @@ std::string indented(std::string_view paragraphs, size_t indent, int width) {
   return out;
 }
 
+constexpr const char* kUnsetVariable = "If it comes from a variable, set that. Otherwise leave it out.";
+
 std::string g_origin;
 
 // A value that names a file, as the working directory is now.
@@ -85,11 +87,9 @@ Flags& Flags::text(std::string name, std::string* target, std::string value, std
               }});
 }
 
-Flags& Flags::nonempty(std::string name, std::string* target, std::string value, std::string help) {
-  return add({std::move(name), false, std::move(value), std::move(help), [target](const std::string& given) {
-                *target = given;
-                return !given.empty();
-              }});
+Flags& Flags::may_be_empty() {
+  flags_.back().may_be_empty = true;
+  return *this;
 }
 
 Flags& Flags::list(std::string name, std::vector<std::string>* target, std::string value, std::string help) {
@@ -131,6 +131,9 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
   for (size_t at = 0; at < arguments.size(); ++at) {
     const std::string& argument = arguments[at];
     if (flags_ended || argument.size() < 2 || argument[0] != '-') {
+      const bool may_be_foreign = !names.empty() && (passes_on_ || usage_.find("COMMAND") != std::string::npos);
+      if (argument.empty() && !may_be_foreign)
+        return Failure{fmt::format("argument {} is empty. {}", names.size() + 1, kUnsetVariable)};
       names.push_back(argument);
       flags_ended = flags_ended || passes_on_;
       continue;
@@ -164,6 +167,8 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
       if (++at == arguments.size()) return Failure{"flag needs an argument: -" + name};
       value = arguments[at];
     }
+    if (value->empty() && !flag->may_be_empty)
+      return Failure{fmt::format("the value of -{} is empty. {}", name, kUnsetVariable)};
     if (!flag->set(placed(flag->value, *value)))
       return Failure{fmt::format("invalid value \"{}\" for flag -{}: parse error{}", *value, name,
                                  flag->value == "DURATION" ? ". Use a number with a unit, such as 5s or 10m" : "")};

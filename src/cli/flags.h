@@ -30,13 +30,15 @@ class Flags {
   Flags& boolean(std::string name, bool* target, std::string help);
   Flags& boolean(std::string name, std::optional<bool>* target, std::string help);
   Flags& text(std::string name, std::string* target, std::string value, std::string help);
-  // Refuses an empty value, as from a variable that a script has not set.
-  Flags& nonempty(std::string name, std::string* target, std::string value, std::string help);
   Flags& list(std::string name, std::vector<std::string>* target, std::string value, std::string help);
   Flags& integer(std::string name, int* target, std::string value, std::string help);
   Flags& duration(std::string name, Duration* target, std::string value, std::string help);
   // Called in the order of the command line.
   Flags& call(std::string name, std::function<void(std::string)> target, std::string value, std::string help);
+
+  // An empty value or argument is refused: it may come from a variable that a script has not set. This exempts the
+  // last flag, whose help text then says what an empty value means.
+  Flags& may_be_empty();
 
   // From the first name on everything belongs to another program.
   Flags& passes_on() {
@@ -67,6 +69,7 @@ class Flags {
     std::string value;
     std::string help;
     std::function<bool(const std::string&)> set;  // false: the value can't be read
+    bool may_be_empty = false;
   };
   Flags& add(Flag flag);
 

@@ -136,19 +136,28 @@ Result<bool> ClusterLock::try_to_acquire(Stored<ClusterLease>& stored) {
 }
 
 Status<> ClusterLock::renew() {
-  if (!is_needed_ || TRY(in_step("Locking the cluster", cluster_.loop.run(lease_->extend())))) return {};
-  return fail_with(Error::kConflict, "This run has lost its lock on the cluster",
-                   cluster_.url_of(kClusterLease.key) +
-                       " was taken over or deleted. Nothing more is changed. To continue, run the same command again.");
+  return cluster_.loop.run(renew_in_task());
 }
 
-bool ClusterLock::is_lost() const {
-  return is_needed_ && !lease_->held;
+Task<Status<>> ClusterLock::renew_in_task() {
+  if (!is_needed_) co_return Status<>();
+  Result<bool> is_held = co_await lease_->extend();
+  if (!is_held.ok()) co_return Failure{in_step("Locking the cluster", std::move(is_held)).error()};
+  if (*is_held) co_return Status<>();
+  co_return fail_with(
+      Error::kConflict, "This run has lost its lock on the cluster",
+      cluster_.url_of(kClusterLease.key) +
+          " was taken over or deleted. Nothing more is changed. To continue, run the same command again.");
+}
+
+Status<> ClusterLock::renew_now() {
+  lease_->written = {};
+  return renew();
 }
 
 Status<> ClusterLock::confirm(const Question& question) {
   TRY(reporter_.confirm(question));
-  return renew();
+  return renew_now();
 }
 
 void ClusterLock::record(const std::string& kind, const std::string& subject, const std::string& text,

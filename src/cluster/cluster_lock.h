@@ -22,10 +22,11 @@ class ClusterLock {
   // Call this before a change that follows a wait. Sends no request while the lease is fresh. Fails if another run has
   // taken it over.
   Status<> renew();
-  // Asks, and renews the lease: the question may have been open for long.
+  Task<Status<>> renew_in_task();
+  // The same after a question, however fresh the lease is: somebody may have removed it meanwhile.
+  Status<> renew_now();
+  // Asks, and calls renew_now().
   Status<> confirm(const Question& question);
-  // Returns whether the renewals have found that another run has taken it over.
-  bool is_lost() const;
   // Adds what this run has done to the timeline of `terrace events`, unless it holds no lease. Only warns of a failure.
   void record(const std::string& kind, const std::string& subject, const std::string& text, bool has_succeeded);
   // These only warn of a failure, because the lease expires.

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/age.h"
-#include "cluster/wake_nodes.h"
+#include "cluster/leader_requests.h"
 
 namespace terrace::cluster {
 
@@ -17,13 +17,12 @@ bool restic_knows(const std::string& region) {
   return region != "ap-east-2" && region != "ap-southeast-6";
 }
 
-Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id) {
+Result<std::string> request_data_job(const Cluster& cluster, Reporter& reporter, DataRequest request, std::string id) {
   if (id.empty()) id = cluster.random.uuid().substr(0, 8);
   request.time = whole_seconds(cluster.aws_time());
   request.origin = cluster.origin();
-  TRY(cluster.write(kDataRequest.of(id), std::move(request)));
-  TRY(cluster.write(kAppsNotification, {cluster.random.uuid()}));
-  wake_etcd_nodes(cluster);
+  TRY(send_request(cluster, reporter, Leader::kSwarm,
+                   [&] { return cluster.write(kDataRequest.of(id), std::move(request)); }));
   return id;
 }
 

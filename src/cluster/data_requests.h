@@ -4,6 +4,7 @@
 #include <string>
 
 #include "cluster/cluster.h"
+#include "cluster/reporter.h"
 #include "records/catalog.h"
 
 namespace terrace::cluster {
@@ -17,7 +18,8 @@ bool wants_backups(const Values& values);
 bool restic_knows(const std::string& region);
 
 // Returns the job's ID.
-Result<std::string> request_data_job(const Cluster& cluster, DataRequest request, std::string id = "");
+Result<std::string> request_data_job(const Cluster& cluster, Reporter& reporter, DataRequest request,
+                                     std::string id = "");
 
 // Returns null until the swarm leader has begun the job.
 const DataJobReport* find_data_job(const DataReport& report, const std::string& id);

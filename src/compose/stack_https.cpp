@@ -87,7 +87,11 @@ void keep_available(Project& project, const std::string& name, Json& service) {
   if (!object_at(deploy, "update_config").contains("order")) {
     const std::string reason = reason_for_stop_first(project, service);
     if (reason.empty()) deploy["update_config"]["order"] = "start-first";
-    if (!reason.empty()) warn(fmt::format("has {}, so a deploy stops each task before it starts the next", reason));
+    if (!reason.empty())
+      warn(
+          fmt::format("has {}, so a deploy stops each task before it starts the next, unless "
+                      "deploy.update_config.order is start-first",
+                      reason));
   }
   // With stop-first, a program that ignores SIGTERM would be down for that long.
   if (text_at(object_at(deploy, "update_config"), "order") == "start-first")

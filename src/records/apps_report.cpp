@@ -11,11 +11,16 @@ namespace {
 
 constexpr Duration kLongestRollout = std::chrono::minutes(15);  // the leader gives one up after ten
 constexpr std::array kServicePhases = {"starting", "running", "done", "failed", "idle"};
+constexpr std::array kAppStates = {"running", "deploying", "failed", "rolled back", "degraded", "removing", "unknown"};
 
 }  // namespace
 
 std::string to_string(ServicePhase phase) {
   return kServicePhases.at(static_cast<size_t>(phase));
+}
+
+std::string to_string(AppState state) {
+  return kAppStates.at(static_cast<size_t>(state));
 }
 
 // Counts the tasks of a completed one-off service as running.
@@ -32,8 +37,9 @@ std::set<std::string> AppReport::hosts() const {
 }
 
 bool AppReport::is_degraded() const {
-  if (state == "removing" || state == "deploying") return false;
-  return state == "failed" || state == "degraded" || running() < desired();
+  if (state == AppState::kRemoving || state == AppState::kDeploying) return false;
+  return state == AppState::kFailed || state == AppState::kDegraded || state == AppState::kUnknown ||
+         running() < desired();
 }
 
 bool AppReport::has_warnings() const {
@@ -48,7 +54,7 @@ bool AppReport::is_overdue(int64_t now) const {
     limit += each.watch;
     if (migrates && each.phase == ServicePhase::kIdle && each.schedule.empty()) limit += each.timeout;
   }
-  return (state == "deploying" || state == "removing") && now - since > whole_seconds(limit);
+  return (state == AppState::kDeploying || state == AppState::kRemoving) && now - since > whole_seconds(limit);
 }
 
 uint64_t AppReport::desired() const {
@@ -90,7 +96,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.layout = Layout::kIndented;
   fields.required("name", app.name);
   fields.always("version", app.version);
-  fields.required("state", app.state);
+  fields.required("state", AsWord<AppState>{app.state, kAppStates, AppState::kUnknown});
   fields.always("tasks", app.desired());
   fields.always("running", app.running());
   fields.always("from", app.who);

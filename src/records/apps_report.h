@@ -27,6 +27,10 @@ enum class ServicePhase : uint8_t {
 };
 std::string to_string(ServicePhase phase);
 
+// kUnknown stands for the states of later versions.
+enum class AppState : uint8_t { kRunning, kDeploying, kFailed, kRolledBack, kDegraded, kRemoving, kUnknown };
+std::string to_string(AppState state);
+
 // A task is named as its container is, but without the application: SERVICE.SLOT.ID, or SERVICE.NODE.ID if it is
 // global.
 inline std::string service_of_task(const std::string& name) {
@@ -91,7 +95,7 @@ inline constexpr const char* kImageVolume = "image_volume";  // an image's own V
 struct AppReport {
   std::string name;
   std::string version;  // last submitted to Docker
-  std::string state;    // "running", "deploying", "failed", "rolled back", "degraded", "removing"
+  AppState state = AppState::kUnknown;
   std::string request;  // id of the request that this status belongs to
   std::string who;
   int64_t since = 0;      // seconds since 1970

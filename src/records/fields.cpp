@@ -69,7 +69,9 @@ void decode(const nlohmann::json& json, bool& value) {
 void decode(const nlohmann::json& json, AsTime value) {
   std::string text;
   decode(json, text);
-  value.seconds = whole_seconds(aws::parse_timestamp(text).value_or(Duration{0}));
+  const std::optional<Duration> time = text.empty() ? Duration{0} : aws::parse_timestamp(text);
+  expect(time.has_value(), "a time");
+  value.seconds = whole_seconds(time.value_or(Duration{0}));
 }
 
 void decode(const nlohmann::json& json, AsSeconds value) {

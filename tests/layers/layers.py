@@ -15,7 +15,7 @@ SUBFOLDERS = {
              "apps/versions", "apps/tasks", "apps/volumes", "apps/state", "apps/history", "apps/registry",
              "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data", "apps", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
-                "nodes", "run", "apps", "selftest"],
+                "nodes", "run", "apps", "transfer", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
             "commands/cluster"],
 }

@@ -98,7 +98,7 @@ class ClusterTest(unittest.TestCase):
             self.assertEqual(template["KeyName"], f"harbor-{role}")
             disks = {d["DeviceName"]: d["Ebs"] for d in template["BlockDeviceMappings"]}
             self.assertEqual({name: disk["VolumeSize"] for name, disk in disks.items()},
-                             {"/dev/xvda": 16, "/dev/xvdb": 12, "/dev/xvdc": 100})
+                             {"/dev/xvda": 16, "/dev/xvdb": 12, "/dev/xvdc": 16 if role == "etcd" else 100})
             self.assertTrue(all(disk["Encrypted"] and disk["VolumeType"] == "gp3" for disk in disks.values()), disks)
             self.assertEqual(json.loads(base64.b64decode(template["UserData"])), {"ignition": {"version": "3.3.0", "config": {
                 "replace": {"source": f"s3://{world.ACCOUNT}-harbor-cloudinit/{role}/ignition.json"}}}})

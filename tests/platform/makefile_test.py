@@ -47,7 +47,7 @@ class MakefileTest(unittest.TestCase):
 
     def test_the_targets_that_are_not_of_one_stack(self):
         calls = {
-            "": "up existing worker", "all": "up all", "create_all": "up all", "plan_all": "plan all", "plan_destroy_all": "plan -destroy all",
+            "all": "up all", "create_all": "up all", "plan_all": "plan all", "plan_destroy_all": "plan -destroy all",
             "destroy_all": "down all", "refresh_all": "refresh all", "show": "show all", "show_all": "show all", "graph": "graph -out=graph-all.png all",
             "elb": "up elb-ci elb-dockerhub", "destroy_elb": "down elb-ci elb-dockerhub", "get_etcd_ips": "nodes etcd",
             "get_worker_ips": "nodes worker", "get_admiral_ips": "nodes admiral", "get_vpc_id": "vpc-id", "get_elb_names": "elb-name",
@@ -60,6 +60,7 @@ class MakefileTest(unittest.TestCase):
         for target, call in calls.items():
             with self.subTest(target):
                 self.assertEqual(self.make(*target.split()), [call])
+        self.assertEqual(self.make(), ["up -create-key existing worker", "nodes worker"])
 
     def test_options_go_with_the_command(self):
         self.assertEqual(self.make("plan_etcd", "ARGS=-only -no-color"), ["plan -only -no-color etcd"])

@@ -99,7 +99,7 @@ resource "aws_iam_role_policy" "deploy" {
         Action   = ["s3:ListBucket"]
         Resource = [local.cloudinit_arn, local.config_arn]
         Condition = merge(local.own_buckets, {
-          StringLike = { "s3:prefix" = concat(local.own_keys[each.key], local.readable_keys, ["session-lock.json"]) }
+          (var.wide_deploy_roles ? "StringLikeIfExists" : "StringLike") = { "s3:prefix" = concat(local.own_keys[each.key], local.readable_keys, ["session-lock.json"]) }
         })
       },
       {

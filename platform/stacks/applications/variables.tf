@@ -100,3 +100,10 @@ variable "github_provider" {
   default     = true
   nullable    = false
 }
+
+variable "wide_deploy_roles" {
+  description = "Whether deploy roles may list the names of all objects in the buckets cloudinit and config. CI jobs with terrace 0.1.0 need that. Changes a running cluster: in place."
+  type        = bool
+  default     = false
+  nullable    = false
+}

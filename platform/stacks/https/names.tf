@@ -18,6 +18,8 @@ locals {
   requests_certificate = var.public_https && var.https_certificate_arn == null
   certificate_arn      = local.requests_certificate ? aws_acm_certificate_validation.this[0].certificate_arn : var.https_certificate_arn
 
+  validated = { for name in keys(local.zone_ids) : (name == var.domain ? "domain" : name) => name if local.requests_certificate }
+
   # ACM asks for the same record for a domain and its wildcard.
   validations = {
     for name in keys(local.domains) : name => one([
@@ -51,12 +53,24 @@ resource "aws_acm_certificate" "this" {
 
   lifecycle {
     create_before_destroy = true
+
+    precondition {
+      condition     = length(var.domain) <= 64
+      error_message = "domain must have at most 64 characters, which is ACM's limit for a certificate's first name."
+    }
   }
+}
+
+# What a validation record depends on. Its name and value stay the same in a new certificate, but a plan can't know that.
+resource "terraform_data" "validated" {
+  for_each = local.validated
+
+  input = each.value
 }
 
 # ACM renews the certificate for as long as these records exist.
 resource "aws_route53_record" "validation" {
-  for_each = { for name in keys(local.zone_ids) : (name == var.domain ? "domain" : name) => name if local.requests_certificate }
+  for_each = local.validated
 
   zone_id = local.zone_ids[each.value]
   name    = local.validations[each.value].resource_record_name
@@ -66,6 +80,11 @@ resource "aws_route53_record" "validation" {
 
   # Another certificate for the domain has the same record.
   allow_overwrite = contains(local.in_own_zone, each.value) ? null : true
+
+  lifecycle {
+    ignore_changes       = [name, records]
+    replace_triggered_by = [terraform_data.validated[each.key]]
+  }
 }
 
 moved {

@@ -61,6 +61,7 @@ class Backend {
   std::string account_id;
   nlohmann::json caller_identity;
   std::string working_directory;
+  bool shares_public_zones = false;               // a public record that somebody else has changed is theirs
   std::function<bool()> is_interrupted;           // may be empty
   std::optional<Duration> longest_capacity_wait;  // of a group, whatever its wait_for_capacity_timeout says
   std::map<std::string, std::string> default_tags;

@@ -127,8 +127,8 @@ Json with_defaults(const std::vector<Row>& rows) {
 
 class AwsProvider final : public schema::Provider {
  public:
-  AwsProvider(ProviderPool& pool, std::string working_directory)
-      : pool_(pool), working_directory_(std::move(working_directory)) {}
+  AwsProvider(ProviderPool& pool, std::string working_directory, bool shares_public_zones)
+      : pool_(pool), working_directory_(std::move(working_directory)), shares_public_zones_(shares_public_zones) {}
 
   const schema::ProviderSchema& schema() const override { return tables().schema; }
 
@@ -189,6 +189,7 @@ class AwsProvider final : public schema::Provider {
     Checked<std::shared_ptr<Backend>> opened = co_await pool_.open(std::move(json));
     backend_ = opened.value;
     if (backend_) backend_->working_directory = working_directory_;
+    if (backend_) backend_->shares_public_zones = shares_public_zones_;
     if (backend_) backend_->is_interrupted = pool_.is_interrupted;
     co_return opened.diagnostics;
   }
@@ -277,6 +278,7 @@ class AwsProvider final : public schema::Provider {
       context.state = prior;
       backend_->young().forget(type.name, context.text("id"));
       ok = co_await type.remove(context);
+      if (!ok && context.is_denied) ok = co_await is_gone(context);
       if (ok) marked_.erase({context.type.name, context.text("id")});
       if (ok) context.state = nullptr;
     } else if (prior.is_null()) {
@@ -417,6 +419,16 @@ class AwsProvider final : public schema::Provider {
     return schema::referenced(tables().schema.resources.at(context.type.name), from_json(context.state, type));
   }
 
+  // An object that is gone has no tags, so a tag condition denies its deletion. Clears the error if that is the cause.
+  static Task<bool> is_gone(Context& context) {
+    Context probe = context;
+    probe.state = context.prior;
+    const bool is_read = co_await context.type.read(probe);
+    if (!is_read || !probe.state.is_null()) co_return false;
+    context.diagnostics = {};
+    co_return true;
+  }
+
   static Task<bool> read_object(Context& context) {
     Json before = context.state;
     bool ok = co_await context.type.read(context);
@@ -461,6 +473,7 @@ class AwsProvider final : public schema::Provider {
 
   ProviderPool& pool_;
   std::string working_directory_;
+  bool shares_public_zones_;
   std::shared_ptr<Backend> backend_;
   std::map<std::pair<std::string, std::string>, Json> marked_;  // by type and ID: objects that carry an intent tag
 };
@@ -671,8 +684,9 @@ Task<void> ProviderPool::connect(Json config, std::shared_ptr<Entry> entry) {
   entry->done.set();
 }
 
-std::unique_ptr<schema::Provider> make_aws_provider(ProviderPool& pool, std::string working_directory) {
-  return std::make_unique<AwsProvider>(pool, std::move(working_directory));
+std::unique_ptr<schema::Provider> make_aws_provider(ProviderPool& pool, std::string working_directory,
+                                                    bool shares_public_zones) {
+  return std::make_unique<AwsProvider>(pool, std::move(working_directory), shares_public_zones);
 }
 
 }  // namespace terrace::aws

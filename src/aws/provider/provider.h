@@ -44,6 +44,7 @@ class ProviderPool {
 };
 
 // `working_directory` is what relative file names start from; empty means the process's own.
-std::unique_ptr<schema::Provider> make_aws_provider(ProviderPool& pool, std::string working_directory);
+std::unique_ptr<schema::Provider> make_aws_provider(ProviderPool& pool, std::string working_directory,
+                                                    bool shares_public_zones = false);
 
 }  // namespace terrace::aws

@@ -11,6 +11,7 @@
 #include "aws/provider/table_groups.h"
 #include "aws/provider/unset.h"
 #include "aws/provider/values.h"
+#include "aws/to_error.h"
 #include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -539,6 +540,7 @@ bool Context::fail(const ApiError& error, std::string what) {
   diagnostics.items().back().code = Code::kRequestFailed;
   diagnostics.items().back().brief =
       fmt::format("{}{}: {}", what, described(), error.code.empty() ? error.message : error.code);
+  is_denied = code_of(error) == Error::kDenied;
   if (prior.is_null() && is_interrupted() && is_not_found(error)) is_resumable = true;
   return false;
 }

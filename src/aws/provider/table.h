@@ -110,6 +110,7 @@ struct Context {
   int64_t intent_time_s = 0;
   Diagnostics diagnostics;
   std::function<void(const std::string&)> report = {};  // shows the user a line at once; may be empty
+  bool is_denied = false;                               // the last failure was a denial
   bool is_resumable = false;   // the hook failed, but `state` is of a sound object that the next apply can finish
   Json first_prior = nullptr;  // of an update that is repeated after a lost response; `prior` was read since
   // In a refresh, tells whether the configuration has an argument. That is then read, even if its value is the default.

@@ -219,7 +219,9 @@ int init_command(Context& context, const Arguments& arguments) {
       "configures the backend that stores the state. In a cluster directory: init [STACK...|all].");
   flags.boolean("backend", &options.backend, "With -backend=false, don't configure the backend.");
   flags.list("backend-config", &setup.config, "FILE|NAME=VALUE",
-             "Settings to merge with those in the backend block. They are saved in .terraform/.");
+             "Settings to merge with those in the backend block. They are saved in .terraform/. An empty value forgets "
+             "the saved ones.");
+  flags.may_be_empty();
   flags.boolean("reconfigure", &setup.reconfigure,
                 "Use the backend as currently configured, without copying existing states.");
   flags.boolean("migrate-state", &setup.migrate, "Copy existing states to the new backend, after asking.");
@@ -232,7 +234,9 @@ int init_command(Context& context, const Arguments& arguments) {
   flags.text("from-module", &from_module, "SOURCE",
              "Copy this module into the directory first. The directory must be empty.");
   flags.text("lockfile", &lockfile, "MODE", "With -lockfile=readonly, don't change .terraform.lock.hcl.");
-  flags.text("plugin-dir", &plugin_directory, "DIR", "Install providers only from this directory.");
+  flags.text("plugin-dir", &plugin_directory, "DIR",
+             "Install providers only from this directory. Empty means the registries.");
+  flags.may_be_empty();
   flags.text("test-directory", &options.test_directory, "DIR",
              "Also install the providers that the tests in this directory need. Defaults to tests.");
   flags.boolean("ignore-remote-version", &ignored, "For compatibility with Terraform. Has no effect.");

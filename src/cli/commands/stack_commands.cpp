@@ -131,9 +131,10 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
                           [&](bool is_new) { return ask_passphrase(context, is_new); });
   if (const Status<> prepared = first.before_plan(); !prepared.ok())
     return fail_before_plan(context, flags, prepared.error());
+  std::optional<cluster::ClusterLock> lock;
+  if (!run.lock_before_plan(lock, running_command())) return 1;
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
-  std::optional<cluster::ClusterLock> lock;
   if (code == 0 && run.has_changes() &&
       (!run.makes_nothing_twice() || !run.keeps_protected_objects() || !run.lock_cluster(lock, running_command()) ||
        !run.show_node_changes() || !run.approved() || !run.check(first.after_approval())))

@@ -35,6 +35,7 @@ void RunFlags::add_to(Flags& flags, bool planning, bool applying) {
   add_variables_to(flags);
   flags.list("target", &targets, "ADDRESS",
              "Limit the operation to this module, resource or resource instance and its dependencies.");
+  flags.may_be_empty();  // the parser of addresses refuses that, in Terraform's words
   flags.list("exclude", &excludes, "ADDRESS",
              "Leave out this module, resource or resource instance and everything that depends on it.");
   flags.boolean("lock", &lock, "With -lock=false, don't lock the state during the operation.");
@@ -51,6 +52,7 @@ void RunFlags::add_to(Flags& flags, bool planning, bool applying) {
   flags.boolean("only", &only, "In a cluster directory: only the named stacks, without their dependencies.");
   if (planning) {
     flags.list("replace", &replaces, "ADDRESS", "Replace this resource instance, even if no change requires it.");
+    flags.may_be_empty();  // as for -target
     flags.boolean("minimal-refresh", &minimal_refresh,
                   "Check for changes outside of terrace only in objects whose configuration changed.");
     flags.boolean("refresh-only", &refresh_only, "Only update the state to match the real infrastructure.");

@@ -4,9 +4,9 @@
 
 #include "base/age.h"
 #include "cluster/data_requests.h"
-#include "cluster/run/state_checks.h"
 #include "cluster/secrets/certificates.h"
 #include "lang/members.h"
+#include "stacks/state_places.h"
 
 namespace terrace::cluster {
 
@@ -48,7 +48,7 @@ std::vector<Finding> examine_for_production(Directory& directory) {
   const char* size = values.flag("worker_size", "automatic") ? "min" : "desired";
   const auto workers = static_cast<int>(values.number("worker_size", size, 1));
   const auto members = static_cast<int>(values.number("etcd_size", 1));
-  const bool is_shared = has_shared_states(directory.stacks());
+  const bool is_shared = !stacks::written_place(directory.files).bucket.empty();
   const bool has_passphrase = directory.files.exists(kPassphraseFile);
   return {judged("workers", workers > 1, "the cluster has " + count_text(workers, "worker"),
                  "To survive the loss of one, set worker_size = { min = 2, desired = 2, max = 3 }."),

@@ -11,7 +11,6 @@
 #include "cluster/health/health_facts.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
-#include "cluster/wake_nodes.h"
 #include "compose/https_label.h"
 #include "node/apps/deploy/deployment.h"
 
@@ -211,7 +210,8 @@ Status<> Apps::require_recent(const AppsReport& report) const {
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const std::string& each : report.problems) detail += each + " ";
   if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
-  return fail_with(Error::kTimeout, "The swarm is not responding", detail + "To see why, run \"terrace status\".");
+  return fail_with(has_request_ ? Error::kTimeout : Error::kOther, "The swarm is not responding",
+                   detail + "To see why, run \"terrace status\".");
 }
 
 Result<DesiredApp> Apps::read_desired(const std::string& app, StoredObject* object) {
@@ -246,12 +246,12 @@ Status<> Apps::follow_report(const std::string& app, DesiredApp& desired) {
   const AppReport* reported = find_app(all, app);
   if (reported == nullptr || reported->request != desired.request) return {};
   desired.looks_up = false;
-  if (reported->is_ended && reported->state != "failed") desired.migrates = false;
+  if (reported->is_ended && reported->state != AppState::kFailed) desired.migrates = false;
   if (!std::exchange(has_warned_, true)) {
     for (const ServiceView& service : reported->services)
       reporter.caution(service.volume_loss);  // the next request clears it
   }
-  if (reported->state != "rolled back") return {};
+  if (reported->state != AppState::kRolledBack) return {};
   desired.version = reported->version;
   desired.scales = reported->scales;
   desired.restarts = reported->restarts;
@@ -264,6 +264,7 @@ Change Apps::new_change(const std::string& action, const std::string& detail) co
 
 Result<std::string> Apps::update_desired(const std::string& app, const Change& change, const Edit& edit) {
   TRY(edit_desired(app, [&](DesiredApp& desired) -> Status<> {
+    if (desired.request == change.id) return {};  // a write conflicted with its own first attempt
     TRY(follow_report(app, desired));
     if (desired.is_removed) {
       desired.scales.clear();
@@ -284,23 +285,20 @@ Status<> Apps::edit_desired(const std::string& app, const Edit& edit) {
   constexpr int kAttempts = 5;
   for (int i = 0; i < kAttempts; ++i) {
     StoredObject before;
-    DesiredApp desired = TRY(read_desired(app, &before));
+    Result<DesiredApp> read = read_desired(app, &before);
+    if (!read.ok() && i > 0) return Failure{with_doubt(read.error(), "The request may be stored, and would then run.")};
+    DesiredApp desired = TRY(std::move(read));
     TRY(edit(desired));
-    const Status<> written = run("Sending the request", kDesiredApp.of(app).update(store(), before, desired));
+    const Status<> written = send_request(cluster, reporter, Leader::kSwarm, [&] {
+      return run("Sending the request", kDesiredApp.of(app).update(store(), before, desired));
+    });
     if (!written.ok() && written.error().code == Error::kConflict) continue;
     TRY(written);
     has_request_ = true;
-    return notify_leader();
+    return {};
   }
   return fail_with(Error::kConflict, "Failed to send the request",
                    app + " is being changed by someone else. Try again.");
-}
-
-Status<> Apps::notify_leader() {
-  TRY(run("Sending the request", kAppsNotification.write(store(), {cluster.random.uuid()})));
-  // Once is enough: each notification keeps the leader awake.
-  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(cluster);
-  return {};
 }
 
 Result<std::vector<Apps::Version>> Apps::versions(const std::string& app, bool names_suffice) const {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 #include "cluster/cluster_directory.h"
+#include "cluster/leader_requests.h"
 #include "node/apps/state/parameters.h"
 #include "node/apps/state/report.h"
 #include "node/apps/versions/stack_settings.h"
@@ -68,7 +69,7 @@ class Apps {
   Result<AppReport> report_of(const AppsReport& all, const std::string& app, bool may_wait = false);
   // Returns whether the report is recent, which shows that the swarm still has a leader.
   bool is_recent(const AppsReport& report) const;
-  // Otherwise fails with kTimeout, and names the nodes that are unreachable.
+  // Otherwise fails, and names the nodes that are unreachable. The code is kTimeout if this command has a request.
   Status<> require_recent(const AppsReport& report) const;
 
   // A request that is damaged or deleted is made up from what the swarm leader reports as running. `object` takes the
@@ -87,11 +88,11 @@ class Apps {
   // Stores another kind of request.
   template <typename T>
   Status<> send(const Record<T>& record, T request) {
-    TRY(run("Sending the request", record.write(store(), std::move(request))));
-    return notify_leader();
+    TRY(send_request(cluster, reporter, Leader::kSwarm,
+                     [&] { return run("Sending the request", record.write(store(), std::move(request))); }));
+    has_request_ = true;
+    return {};
   }
-  // Makes the swarm leader reconcile at once.
-  Status<> notify_leader();
 
   struct Version {
     std::string name;
@@ -136,7 +137,6 @@ class Apps {
   std::shared_ptr<aws::Backend> named_;  // null in a cluster directory
   std::optional<node::StackSettings> settings_;
   bool has_request_ = false;  // this command has stored a request
-  bool has_woken_ = false;
   bool has_made_up_ = false;  // a request, and warned of it
   bool has_warned_ = false;   // of lost data
 };

@@ -106,7 +106,7 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
   if (kind == DataJobKind::kBackup) {
     for (const std::string& each : image_volume_warnings(report, app)) apps.reporter.caution(each);
   }
-  return request_data_job(apps.cluster, {kind, app});
+  return request_data_job(apps.cluster, apps.reporter, {kind, app});
 }
 
 Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout, const JobWatcher& watch) {
@@ -116,19 +116,20 @@ Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration
                             .timed_out = {Error::kTimeout, "The job is not done yet", continues},
                             .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
   DataJobReport last;
-  const Status<> waited = wait_until(apps.cluster.loop, apps.reporter, options, [&]() -> Result<Poll> {
-    const Result<AppsReport> report = apps.report();
-    const Status<> is_current = report.ok() ? apps.require_recent(*report) : Failure{report.error()};
-    if (!is_current.ok())
+  Status<> watched;
+  const Status<> waited = await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
+    const AppsReport report = TRY(apps.report());
+    if (const Status<> is_current = apps.require_recent(report); !is_current.ok())
       return fail_with(Error::kTimeout, is_current.error().message, is_current.error().detail + "\n\n" + continues);
-    const DataJobReport* job = report->data ? find_data_job(*report->data, id) : nullptr;
+    const DataJobReport* job = report.data ? find_data_job(*report.data, id) : nullptr;
     apps.reporter.progress(job == nullptr ? "Waiting for the application's other jobs" : job->doing);
     if (job == nullptr) return Poll::kWaiting;
     if (!job->doing.empty() && job->doing != last.doing) apps.reporter.say("  " + job->doing);
     last = *job;
-    if (watch) TRY(watch(last));
-    return job->state == DataJobState::kActive ? Poll::kWaiting : Poll::kDone;
+    if (watch) watched = watch(last);
+    return watched.ok() && job->state == DataJobState::kActive ? Poll::kWaiting : Poll::kDone;
   });
+  TRY(watched);
   if (!waited.ok()) return Failure{waited.error()};
   return last;
 }

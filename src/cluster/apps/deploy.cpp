@@ -87,7 +87,7 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
                       each.name, app.name));
   }
   if (!names.empty()) return names;
-  return refuse(app.name + " has no service to restart",
+  return refuse("No service of " + app.name + " was restarted",
                 fmt::format("\"terrace apps status {}\" lists its services.", app.name));
 }
 
@@ -127,6 +127,10 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
   auto chosen = std::ranges::find_if(versions, [&](const Apps::Version& each) {
     return version ? each.name.starts_with(*version) : each.name == current.version;
   });
+  const auto is_named = [&](const Apps::Version& each) { return version && each.name.starts_with(*version); };
+  if (std::ranges::count_if(versions, is_named) > 1)
+    return refuse(fmt::format("Several versions of {} begin with {}", app, *version),
+                  fmt::format("Give more of its name. To list the versions, run \"terrace apps status {}\".", app));
   const auto is_good = [&](const Apps::Version& each) {
     return each.has_run.value_or(!has_failed(current, each.name));
   };

@@ -117,7 +117,7 @@ class DeployChecks {
     std::map<std::string, std::string> owners;  // by PORT/PROTOCOL
     std::string number, protocol;
     for (const AppReport& other : report_.applications) {
-      if (other.name == app_.name || other.state != "running") continue;
+      if (other.name == app_.name || other.state != AppState::kRunning) continue;
       for (const ServiceView& service : other.services) {
         for (const std::string& port : service.ports) {
           if (RE2::FullMatch(port, kReported, &number, &protocol)) owners[number + "/" + protocol] = other.name;

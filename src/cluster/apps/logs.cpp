@@ -7,6 +7,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/wait.h"
+#include "cluster/wake_nodes.h"
 #include "node/apps/compat/compose.h"
 
 namespace terrace::cluster {
@@ -241,7 +242,9 @@ Result<LogResponse> LogReader::request_lines() {
   if (!put.ok() && put.error().code == Error::kDenied)
     return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
   TRY(put);
-  TRY(apps_.notify_leader());
+  TRY(apps_.run("Requesting the logs", kAppsNotification.write(apps_.store(), {id})));
+  // Once is enough: each notification keeps the leader awake.
+  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(apps_.cluster);
   std::optional<LogResponse> response;
   const WaitOptions wait{
       .interval = kLogPollInterval,

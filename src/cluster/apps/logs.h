@@ -50,6 +50,7 @@ class LogReader {
   Duration timeout_ = std::chrono::minutes(2);
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
+  bool has_woken_ = false;                                                // the etcd nodes
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
   std::string first_time_;                                                // of the first request that was returned
 };

@@ -48,10 +48,10 @@ Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_
 Status<> await_maintenance(Apps& apps, const std::string& app, const std::string& id, Duration timeout) {
   const std::string continues = "The change continues in the cluster. To see why it waits, run \"terrace status\".";
   WaitOptions wait{.timeout = timeout, .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
-  return wait_until(apps.cluster.loop, apps.reporter, wait, [&]() -> Result<Poll> {
+  return await_leader(apps.cluster, apps.reporter, wait, continues, [&]() -> Result<Poll> {
     const AppsReport all = TRY(apps.report());
     const AppReport* report = find_app(all, app);
-    if (report == nullptr) return unknown_app(app);
+    if (report == nullptr) return refuse(app + " was removed", "Removing an application ends its maintenance.");
     const bool is_seen = report->maintenance_id == id;
     if (is_seen && all.lagging_proxies.empty()) return Poll::kDone;
     const std::optional<Maintenance> latest = TRY(apps.read_desired(app)).maintenance;

@@ -95,9 +95,9 @@ class RequestWait {
   // Reports a line for each service that became ready and for each task that failed.
   void show_services(const AppReport& app) {
     waiting_.clear();
-    if (app.state == "removing") return;
+    if (app.state == AppState::kRemoving) return;
     if (!app.waiting.empty()) say_once(app.waiting, "Waiting: " + app.waiting);
-    if (app.state == "deploying" && !app.failed.empty())
+    if (app.state == AppState::kDeploying && !app.failed.empty())
       say_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
       if (run.kind != RunKind::kMigration || run.version != app.version) continue;
@@ -162,9 +162,9 @@ void report_success(Reporter& reporter, const AppReport& app) {
 }
 
 std::string state_after_failure(const AppReport& app, const std::string& secret) {
-  if (app.state != "failed" && app.rejected_secrets.contains(secret))
+  if (app.state != AppState::kFailed && app.rejected_secrets.contains(secret))
     return app.name + " runs with the earlier value again.";
-  if (app.state == "rolled back") return fmt::format("{} is back at version {}.", app.name, app.version);
+  if (app.state == AppState::kRolledBack) return fmt::format("{} is back at version {}.", app.name, app.version);
   if (app.failed != app.version)
     return fmt::format("{} is at version {}, which does not run either.", app.name, app.version);
   if (app.services.empty()) return "None of its services was created.";
@@ -191,13 +191,13 @@ Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& req
                             .timed_out = {Error::kTimeout, request.app + " is not done yet", continues},
                             .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
   RequestWait wait(apps, request, shows_output);
-  TRY(wait_until(apps.cluster.loop, apps.reporter, options, [&] { return wait.poll(); }));
+  TRY(await_leader(apps.cluster, apps.reporter, options, continues, [&] { return wait.poll(); }));
   return std::move(wait.ended);
 }
 
 Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& app, bool shows_output) {
   const std::string& secret = request.secret;
-  if ((app.state == "running" || app.state == "degraded") && !app.rejected_secrets.contains(secret)) {
+  if ((app.state == AppState::kRunning || app.state == AppState::kDegraded) && !app.rejected_secrets.contains(secret)) {
     report_success(apps.reporter, app);
     return {};
   }
@@ -214,7 +214,7 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
     return fail_with(Error::kOther, "Failed to restart " + app.name,
                      fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
                                  app.running(), app.desired(), app.name));
-  if (app.failed == app.version && app.state == "rolled back" && migration == nullptr && secret.empty())
+  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty())
     return fail_with(Error::kOther,
                      fmt::format("Failed to {} {}", request.verb.empty() ? "change" : request.verb, app.name),
                      fmt::format("{}The previous numbers of tasks{} were restored.", why,

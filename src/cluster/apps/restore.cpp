@@ -98,16 +98,16 @@ class Restore {
     if (password_.is_unsealed) TRY(import_password());
     if (!knows_copies()) request.copies.reset();
     if (deployed() == nullptr) TRY(store_application(request));
-    requested.job =
-        TRY(request_data_job(cluster_, std::move(request), restore_job_id(cluster_, report_.data.value(), identity)));
+    requested.job = TRY(request_data_job(cluster_, apps_.reporter, std::move(request),
+                                         restore_job_id(cluster_, report_.data.value(), identity)));
     return requested;
   }
 
  private:
   const AppReport* deployed() const {
     const AppReport* app = find_app(report_, target_);
-    if (app == nullptr || app->state == "removing") return nullptr;
-    return app->state == "failed" && app->services.empty() && knows_copies() ? nullptr : app;
+    if (app == nullptr || app->state == AppState::kRemoving) return nullptr;
+    return app->state == AppState::kFailed && app->services.empty() && knows_copies() ? nullptr : app;
   }
 
   bool knows_copies() const { return report_.features.contains(feature::kVolumeCopies); }

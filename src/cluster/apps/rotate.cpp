@@ -43,7 +43,7 @@ Result<bool> is_rotated(const std::string& name, const DatabaseRecord& record, b
   const bool has_old = !record.old_login().empty();
   const AppReport* app = find_app(report, name);
   // A failed application is not deployed again by itself.
-  if (app != nullptr && app->state == "failed" && !app->services.empty() && (is_stored || has_old))
+  if (app != nullptr && app->state == AppState::kFailed && !app->services.empty() && (is_stored || has_old))
     return refuse(
         name + " does not run with the new password",
         fmt::format("Version {} failed: {}. The old password stays valid while a task has it. Deploy {} again.",
@@ -92,7 +92,7 @@ Result<std::string> await_rotation(Apps& apps, const Rotation& rotation, Duratio
                             .interrupted = Error(Error::kInterrupted, "The rotation is not done yet", continues)};
   apps.reporter.say(fmt::format("Rotating the database password of {}.", rotation.app));
   std::string login;
-  const Status<> waited = wait_until(apps.cluster.loop, apps.reporter, options, [&]() -> Result<Poll> {
+  const Status<> waited = await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
     const DatabaseRecord record = TRY(read_database_record(apps, rotation.app));
     const AppsReport report = TRY(apps.report());
     // Another operator's request for the same password counts, too.

@@ -27,8 +27,10 @@ Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
   std::optional<LogReader> logs;
   if (sources != nullptr) logs.emplace(run_output(apps, *sources, run, kMaxLogLines));
   bool has_explained = false;
+  const std::string continues = fmt::format(
+      "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
   const Status<> waited =
-      wait_until(apps.cluster.loop, apps.reporter, {.timeout = Duration::max()}, [&]() -> Result<Poll> {
+      await_leader(apps.cluster, apps.reporter, {.timeout = Duration::max()}, "", [&]() -> Result<Poll> {
         const AppsReport report = TRY(apps.report());
         TRY(apps.require_recent(report));
         const AppReport* app = find_app(report, run.app);
@@ -48,8 +50,6 @@ Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
       });
   if (waited.ok()) return run;
   if (waited.error().code == Error::kRefused) return Failure{waited.error()};
-  const std::string continues = fmt::format(
-      "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
   if (waited.error().code == Error::kInterrupted) return fail_with(Error::kInterrupted, "Interrupted", continues);
   return fail_with(Error::kTimeout, waited.error().message, waited.error().detail + "\n\n" + continues);
 }

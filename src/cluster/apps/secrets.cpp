@@ -15,17 +15,22 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kMaxSharedLoginBytes = 3000;  // leaves room for the entries of long passwords
+constexpr const char* kMayBeStored = "The change may be stored. Run the same command again.";
 
 // Returns the parameter's new version.
 Result<std::string> store_parameter(const Apps& apps, const std::string& parameter, const std::string& value,
                                     const std::string& description) {
   const bool exists = TRY(apps.read_parameter(parameter)).has_value();
-  return apps.write_parameter(parameter, value, description, exists);
+  Result<std::string> written = apps.write_parameter(parameter, value, description, exists);
+  if (!written.ok()) return Failure{with_doubt(written.error(), kMayBeStored)};
+  return written;
 }
 
 // Returns whether there was one.
 Result<bool> delete_parameter(const Apps& apps, const std::string& parameter) {
-  return apps.run("Deleting " + parameter, remove_parameter(apps.cluster.aws(), parameter));
+  Result<bool> deleted = apps.run("Deleting " + parameter, remove_parameter(apps.cluster.aws(), parameter));
+  if (!deleted.ok()) return Failure{with_doubt(deleted.error(), kMayBeStored)};
+  return deleted;
 }
 
 bool uses_secret(const Apps& apps, const std::string& app, const AppVersion& version, const std::string& key) {
@@ -43,8 +48,11 @@ Status<> change_logins(Apps& apps, const std::function<Status<>(Json&)>& change)
   Json logins = checked_json(known.value_or("{}"));
   if (!logins.is_object()) logins = Json::object();
   TRY(change(logins["auths"]));
-  TRY(apps.write_parameter(parameter, json_text(logins), "Passwords of private registries", known.has_value()));
-  return apps.notify_leader();
+  const Result<std::string> written =
+      apps.write_parameter(parameter, json_text(logins), "Passwords of private registries", known.has_value());
+  if (!written.ok()) return Failure{with_doubt(written.error(), kMayBeStored)};
+  notify_swarm_leader(apps.cluster, apps.reporter);
+  return {};
 }
 
 // Deletes the parameter of a registry's long password, if its entry has one.
@@ -54,18 +62,14 @@ Status<> remove_long_login(const Apps& apps, const Json& auths, const std::strin
   return {};
 }
 
-}  // namespace
-
-// If the running version holds the secret, the new value takes a new version.
-Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app, const std::string& key,
-                                             const std::string& value) {
-  const std::string stored =
-      TRY(store_parameter(apps, apps.parameter_of(app, key), value, "Secret of the application " + app));
+// If the running version holds the secret, the parameter's version `stored` takes a new version.
+Result<std::optional<AppRequest>> deploy_secret(Apps& apps, const std::string& app, const std::string& key,
+                                                const std::string& stored) {
   DesiredApp before = TRY(apps.read_desired(app));
   TRY(apps.follow_report(app, before));
   std::optional<node::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
   if (!running || !uses_secret(apps, app, running->version, key)) {
-    TRY(apps.notify_leader());
+    notify_swarm_leader(apps.cluster, apps.reporter);
     return std::optional<AppRequest>();
   }
   std::optional<std::string> holder;
@@ -84,13 +88,27 @@ Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app,
       AppRequest{app, id, fmt::format("{} of {} is set. Deploying it to the services that use it", key, app), key});
 }
 
+}  // namespace
+
+Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app, const std::string& key,
+                                             const std::string& value) {
+  const std::string stored =
+      TRY(store_parameter(apps, apps.parameter_of(app, key), value, "Secret of the application " + app));
+  Result<std::optional<AppRequest>> request = deploy_secret(apps, app, key, stored);
+  if (request.ok()) return request;
+  const Error& error = request.error();
+  return fail_with(error.code == Error::kOther ? Error::kTimeout : error.code, error.message,
+                   fmt::format("{}\n\nThe new value of {} is stored, but may not be deployed.", error.detail, key));
+}
+
 Status<> remove_secret(Apps& apps, const std::string& app, const std::string& key) {
   TRY(check_unmanaged(apps, app, key));
   if (!TRY(delete_parameter(apps, apps.parameter_of(app, key))))
     return refuse(fmt::format("{} has no secret {}", app, key),
                   fmt::format("\"terrace apps secret list {}\" lists them.", app));
   // The swarm leader may now create a managed one.
-  return key == node::kDatabaseSecret ? apps.notify_leader() : Status<>();
+  if (key == node::kDatabaseSecret) notify_swarm_leader(apps.cluster, apps.reporter);
+  return {};
 }
 
 Result<std::vector<ListedSecret>> list_secrets(const Apps& apps, const std::string& app) {

@@ -104,7 +104,7 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, cons
   if (!consent.auto_approve)
     TRY(apps.reporter.confirm({"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app),
                                what, apps.cluster.values.name}));
-  return request_data_job(apps.cluster, std::move(request));
+  return request_data_job(apps.cluster, apps.reporter, std::move(request));
 }
 
 Result<std::string> request_move(Apps& apps, const std::string& volume, const std::string& node,
@@ -123,7 +123,7 @@ Result<std::string> request_move(Apps& apps, const std::string& volume, const st
                                        : "Its node is not ready, or another application or a global service uses a "
                                          "volume of its services. Run \"terrace apps volumes\".");
   return request_data_job(
-      apps.cluster,
+      apps.cluster, apps.reporter,
       {.kind = DataJobKind::kMove, .app = copy.app, .instance = copy.instance, .volume = volume, .target = target});
 }
 

@@ -2,8 +2,11 @@
 
 #include <span>
 
+#include <re2/re2.h>
 #include <nlohmann/json.hpp>
+#include <tuple>
 
+#include "base/build_info.h"
 #include "base/compression.h"
 #include "base/embedded.h"
 #include "base/json_fields.h"
@@ -13,6 +16,9 @@ namespace terrace::cluster {
 
 // Returns the files src/cluster/released/*.gz, which the build embeds.
 std::span<const EmbeddedFile> released_platforms();
+
+// Earlier releases take it for a file that the platform no longer has.
+constexpr const char* kVersionEntry = ".terrace/version";
 
 PlatformText current_platform() {
   PlatformText files;
@@ -25,7 +31,23 @@ PlatformText first_platform() {
 }
 
 std::string pack(const PlatformText& files) {
-  return gzip_compress(json_text(nlohmann::json(files)));
+  nlohmann::json record = files;
+  record[kVersionEntry] = kVersion;
+  return gzip_compress(json_text(record));
+}
+
+std::string take_version(PlatformText& files) {
+  const auto entry = files.extract(kVersionEntry);
+  return entry.empty() ? "" : entry.mapped();
+}
+
+bool is_newer_than_this_program(const std::string& version) {
+  const auto numbers = [](const std::string& text) {
+    int first = 0, second = 0, third = 0;
+    RE2::PartialMatch(text, R"(^(\d+)\.(\d+)\.(\d+))", &first, &second, &third);
+    return std::tuple(first, second, third);
+  };
+  return numbers(version) > numbers(kVersion);
 }
 
 std::optional<PlatformText> unpack(std::string_view packed) {

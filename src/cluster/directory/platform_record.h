@@ -19,8 +19,12 @@ PlatformText current_platform();
 // Returns the files of the first release, for directories without a record.
 PlatformText first_platform();
 
+// The result also has this program's version.
 std::string pack(const PlatformText& files);
 // Returns nullopt if `packed` is not a valid result of pack().
 std::optional<PlatformText> unpack(std::string_view packed);
+// Removes the version from a result of unpack(), and returns it. Records of 0.2.0 and earlier have none.
+std::string take_version(PlatformText& files);
+bool is_newer_than_this_program(const std::string& version);
 
 }  // namespace terrace::cluster

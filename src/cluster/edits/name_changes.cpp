@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/edits/uses.h"
 #include "cluster/names/domains.h"
+#include "cluster/names/zone_records.h"
 #include "cluster/state_values.h"
 #include "lang/members.h"
 
@@ -40,11 +41,9 @@ std::string place_of_record(const lang::Value& record) {
   return lang::text_of(record, "zone_id") + " " + plain_name(lang::text_of(record, "name"));
 }
 
-std::string record_line(const nlohmann::json& set) {
-  std::vector<std::string> values;
-  for (const nlohmann::json& each : list_at(set, "ResourceRecords")) values.push_back(text_at(each, "Value"));
-  if (set.contains("AliasTarget")) values.push_back("alias of " + text_at(set["AliasTarget"], "DNSName"));
-  return fmt::format("  {} {} {}\n", plain_name(text_at(set, "Name")), text_at(set, "Type"), joined(values));
+Result<ZoneRecords> read_zone(Directory& directory, const std::string& id) {
+  TRY(directory.connect());
+  return directory.query("Reading the records of the zone " + id, list_zone_records(directory.aws(), id));
 }
 
 Status<> refuse_second_zones(Directory& directory, const Plans& plans, Diagnostics& diagnostics) {
@@ -63,25 +62,35 @@ Status<> refuse_second_zones(Directory& directory, const Plans& plans, Diagnosti
   return {};
 }
 
-Status<> review_record(Directory& directory, const lang::Value& record, Diagnostics& diagnostics) {
+void review_record(const ZoneRecords& zone, const lang::Value& record, Diagnostics& diagnostics) {
   const std::string name = plain_name(lang::text_of(record, "name")), type = lang::text_of(record, "type");
-  const nlohmann::json params = {{"HostedZoneId", lang::text_of(record, "zone_id")},
-                                 {"StartRecordName", name.starts_with('*') ? "\\052" + name.substr(1) : name}};
-  TRY(directory.connect());
-  const nlohmann::json listed = TRY(directory.query(
-      "Reading the records of " + name, directory.aws().client().call("route53", "ListResourceRecordSets", params)));
-  std::string same, conflicting, ipv6;
-  for (const nlohmann::json& set : list_at(listed, "ResourceRecordSets")) {
-    const std::string its_type = text_at(set, "Type");
-    if (plain_name(text_at(set, "Name")) != name) continue;
-    if (its_type == type && !set.contains("SetIdentifier") && lang::truth_of(record, "allow_overwrite")) {
-      same += record_line(set);
-    } else if (its_type == type || its_type == "CNAME" || type == "CNAME" || type == "NS") {
-      conflicting += record_line(set);
-    } else if (its_type == "AAAA" && type == "A") {
-      ipv6 += record_line(set);
+  if (const ZoneRecord* delegation = find_delegation(zone, name);
+      delegation != nullptr && !(type == "NS" && delegation->name == name)) {
+    diagnostics.error(
+        delegation->name + " is delegated to other name servers",
+        fmt::format("Nobody would see the record of {}. Nothing was changed.\n\n{}\nUse the zone of those "
+                    "servers, or set dns_zone = \"external\" in cluster.tfvars.",
+                    name, delegation->line()));
+    return;
+  }
+  std::string same, conflicting, ipv6, hidden;
+  for (const ZoneRecord& each : zone) {
+    if (type == "NS" && is_below(each.name, name)) hidden += each.line();
+    if (each.name != name) continue;
+    if (each.type == type && !each.has_routing_policy && lang::truth_of(record, "allow_overwrite")) {
+      same += each.line();
+    } else if (each.type == type || each.type == "CNAME" || type == "CNAME" || type == "NS") {
+      conflicting += each.line();
+    } else if (each.type == "AAAA" && type == "A") {
+      ipv6 += each.line();
     }
   }
+  if (!hidden.empty())
+    diagnostics.error(
+        "The delegation of " + name + " would hide records",
+        fmt::format("These would stop resolving. Nothing was changed.\n\n{}\nTo keep them, use dns_zone in "
+                    "place of dns_parent_zone in cluster.tfvars.",
+                    hidden));
   if (!conflicting.empty())
     diagnostics.error(
         name + " already has a record",
@@ -99,7 +108,27 @@ Status<> review_record(Directory& directory, const lang::Value& record, Diagnost
   if (!ipv6.empty())
     diagnostics.warning(name + " keeps its IPv6 address",
                         ipv6 + "\nClients with IPv6 won't reach the cluster until you delete that record.");
-  return {};
+}
+
+// Returns "ZONE NAME TYPE" of the records that the run deletes.
+std::set<std::string> removed_records(const Plans& plans) {
+  std::set<std::string> removed;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
+    if (removes(*change)) removed.insert(place_of_record(change->before) + " " + lang::text_of(change->before, "type"));
+  }
+  return removed;
+}
+
+void warn_of_long_certificate(const Plans& plans, Diagnostics& diagnostics) {
+  constexpr size_t kDefaultQuota = 10;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_acm_certificate")) {
+    if (!makes_an_object(*change)) continue;
+    const lang::Value& others = change->after.attribute("subject_alternative_names");
+    if (others.is_known() && !others.is_null() && others.length() > kDefaultQuota)
+      diagnostics.warning("ACM may refuse this certificate",
+                          "Each domain takes two of its names, and ACM allows ten by default. Unless you have raised "
+                          "that under Service Quotas, keep four entries in more_domains at most.");
+  }
 }
 
 }  // namespace
@@ -107,19 +136,47 @@ Status<> review_record(Directory& directory, const lang::Value& record, Diagnost
 Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
   Diagnostics diagnostics;
   TRY(refuse_second_zones(directory, plans, diagnostics));
-  const auto has_foreign_zone = [](const PublicDomain& each) { return !each.zone.empty() || !each.parent.empty(); };
-  if (std::ranges::none_of(public_domains(directory.values()), has_foreign_zone)) return diagnostics;
-  const std::vector<const plan::ResourceChange*> records = changes_of_type(plans, "aws_route53_record");
-  std::set<std::string> own_zones = {""}, removed;  // a zone whose ID is unknown is being created
-  for (const auto& [address, zone] : objects_of_type(directory.state("route53"), "aws_route53_zone"))
-    own_zones.insert(text_at(zone, "id"));
-  for (const plan::ResourceChange* change : records) {
-    if (removes(*change)) removed.insert(place_of_record(change->before));
+  warn_of_long_certificate(plans, diagnostics);
+  if (public_domains(directory.values()).empty()) return diagnostics;
+  std::set<std::string> unshared = {""};  // a zone whose ID is unknown is being created
+  for (const auto& [address, zone] : objects_of_type(directory.state("route53"), "aws_route53_zone")) {
+    if (!list_at(zone, "vpc").empty()) unshared.insert(text_at(zone, "id"));
   }
-  for (const plan::ResourceChange* change : records) {
-    if (makes_an_object(*change) && !own_zones.contains(lang::text_of(change->after, "zone_id")) &&
-        !lang::text_of(change->after, "name").empty() && !removed.contains(place_of_record(change->after)))
-      TRY(review_record(directory, change->after, diagnostics));
+  const std::set<std::string> removed = removed_records(plans);
+  std::map<std::string, ZoneRecords> zones;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
+    if (!makes_an_object(*change)) continue;
+    const std::string id = lang::text_of(change->after, "zone_id");
+    if (unshared.contains(id) || lang::text_of(change->after, "name").empty()) continue;
+    if (!zones.contains(id)) {
+      zones[id] = TRY(read_zone(directory, id));
+      std::erase_if(zones[id], [&](const ZoneRecord& each) {
+        return removed.contains(fmt::format("{} {} {}", id, each.name, each.type));
+      });
+    }
+    review_record(zones[id], change->after, diagnostics);
+  }
+  return diagnostics;
+}
+
+Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plans) {
+  Diagnostics diagnostics;
+  const std::set<std::string> removed = removed_records(plans);
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
+    const lang::Value& zone = change->before;
+    if (!removes(*change) || !is_public_zone(zone) || lang::truth_of(zone, "force_destroy")) continue;
+    const std::string id = lang::text_of(zone, "id"), name = plain_name(lang::text_of(zone, "name"));
+    const ZoneRecords records = TRY(read_zone(directory, id));
+    std::string kept;
+    for (const ZoneRecord& each : records) {
+      const bool is_built_in = each.name == name && (each.type == "NS" || each.type == "SOA");
+      if (!is_built_in && !removed.contains(fmt::format("{} {} {}", id, each.name, each.type))) kept += each.line();
+    }
+    if (!kept.empty())
+      diagnostics.error("Cannot delete the zone " + name,
+                        fmt::format("It has records that this run does not delete. Nothing was changed.\n\n{}\nMove "
+                                    "those that are in use to another zone, and delete them here.",
+                                    kept));
   }
   return diagnostics;
 }
@@ -141,9 +198,9 @@ Diagnostics deleted_names_warnings(const Plans& plans) {
       addresses += "  " + name + "\n";
       continue;
     }
-    diagnostics.warning("This plan deletes a record that other certificates may need",
-                        fmt::format("ACM renews all of the account's certificates for {} with it. If there are others, "
-                                    "create it again:\n  {} CNAME {}",
+    diagnostics.warning("The record that validates certificates stays in its zone",
+                        fmt::format("ACM renews all of the account's certificates for {} with it. If there are no "
+                                    "others, you can delete it:\n  {} CNAME {}",
                                     name.substr(name.find('.') + 1), name,
                                     change->before.attribute("records").elements()[0].as_string()));
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include "base/age.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/leader_requests.h"
 #include "cluster/wait.h"
 #include "cluster/wake_nodes.h"
 #include "node/etcd/snapshots.h"
@@ -69,11 +70,10 @@ Result<ClusterReport> read_etcd_report(const Cluster& cluster) {
 Result<std::string> take_snapshot(const Cluster& cluster, Reporter& reporter) {
   const std::string action = "Taking a snapshot";
   reporter.progress("Waiting for an etcd node to take the snapshot");
-  wake_etcd_nodes(cluster);
   if (Result<ClusterReport> formed = read_etcd_report(cluster); !formed.ok())
     return fail_with(formed.error().code, action + " failed", formed.error().detail);
   const BackupRequest request{cluster.random.uuid()};
-  TRY(cluster.write(kBackupRequest, request));
+  TRY(send_request(cluster, reporter, Leader::kEtcd, [&] { return cluster.write(kBackupRequest, request); }));
   std::optional<BackupAnswer> answer;
   const WaitOptions wait{
       .timeout = kSnapshotTimeout,

@@ -230,7 +230,7 @@ class EtcdUpgrade {
   }
 
   Status<> write_request() {
-    TRY(lock_.renew());
+    TRY(lock_.renew_now());
     return in_step("Requesting the upgrade", cluster_.loop.run(kUpgradeRequest.write(*cluster_.bucket, request_)));
   }
 

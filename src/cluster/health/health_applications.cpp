@@ -68,18 +68,19 @@ class AppJudge {
   }
 
   void judge_state() {
-    const bool is_deploying = app_.state == "deploying";
-    const Level level = app_.running() == 0 && app_.state != "removing" ? Level::kCritical : Level::kWarning;
+    const bool is_deploying = app_.state == AppState::kDeploying;
+    const bool is_down = app_.running() == 0 || unserved() != nullptr;
+    const Level level = is_down && app_.state != AppState::kRemoving ? Level::kCritical : Level::kWarning;
     if (app_.is_overdue(now_s_)) {
-      add(level, "app_stuck", fmt::format("has been {} for {}", app_.state, age_text(app_.since, now_s_)),
+      add(level, "app_stuck", fmt::format("has been {} for {}", to_string(app_.state), age_text(app_.since, now_s_)),
           cause_or("The swarm leader should have ended that by now."));
     } else if (is_deploying && unserved() != nullptr && now_s_ - app_.since > kLongestPublicGap_s) {
-      add(Level::kWarning, "app_degraded", fmt::format("is being deployed, and {} has no task", unserved()->name),
+      add(level, "app_degraded", fmt::format("is being deployed, and {} has no task", unserved()->name),
           cause_or("Its requests get 503."));
     } else if (is_deploying) {
       add(Level::kNotice, "app_deploying", app_.failed.empty() ? "is being deployed" : "is being rolled back",
           cause_or("Its new tasks are starting."));
-    } else if (app_.state == "failed") {
+    } else if (app_.state == AppState::kFailed) {
       add(level, "app_failed", "has failed", cause_or("No version of the application has run yet."));
     } else if (app_.is_degraded() && app_.running() >= app_.desired()) {
       add(Level::kWarning, "app_degraded", "may not be able to start new tasks",
@@ -87,7 +88,7 @@ class AppJudge {
     } else if (app_.is_degraded()) {
       add(level, "app_degraded", fmt::format("runs {} of {} tasks", app_.running(), app_.desired()),
           cause_or("Tasks have stopped."));
-    } else if (app_.state == "rolled back") {
+    } else if (app_.state == AppState::kRolledBack) {
       add(Level::kNotice, "app_rolled_back", "was rolled back to " + app_.version, cause_or("A new version failed."));
     }
   }

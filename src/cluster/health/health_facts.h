@@ -97,6 +97,7 @@ struct HealthFacts {
   // These come from the cluster directory. read_health_facts() leaves them empty.
   std::vector<CertificateReport> certificates;
   bool uses_site_certificate = true;  // elb-ci or elb-dockerhub may exist
+  bool has_wide_deploy_roles = false;
   std::vector<StackStatus> stacks;
   struct Message {
     std::string summary;

@@ -185,6 +185,12 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
                         "certificate", std::move(warning->summary), std::move(warning->cause),
                         warning->command.empty() ? "terrace certs show" : std::move(warning->command)});
   }
+  if (facts.has_wide_deploy_roles)
+    problems.push_back({Problem::Level::kNotice, HealthArea::kUpkeep, "wide_deploy_roles",
+                        "Deploy roles may list the names of all objects in two buckets",
+                        "Only CI jobs with terrace 0.1.0 need that. Upgrade those, remove wide_deploy_roles from "
+                        "cluster.tfvars, and run:",
+                        "terrace up applications"});
   for (const Group& group : facts.groups) {
     if (facts.has(Part::kImages) && !group.image_id.empty()) judge_image(facts, group, problems);
   }

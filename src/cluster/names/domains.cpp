@@ -9,6 +9,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/directory/wanted_stacks.h"
+#include "cluster/names/zone_records.h"
 #include "cluster/state_values.h"
 
 namespace terrace::cluster {
@@ -69,6 +70,29 @@ Task<Finding> examine_domain(aws::Backend& backend, PublicDomain domain, std::st
       own + " has no zone yet, so it is not delegated",
       "Run \"terrace up route53\", and delegate the domain to its output name_servers. If the domain "
       "is in use, set dns_zone instead: a change at the registrar drops its records, such as MX.");
+}
+
+// Returns a finding if an existing zone has delegated the domain away.
+Task<std::optional<Finding>> examine_subtree(aws::Backend& backend, PublicDomain domain,
+                                             std::vector<PublicZone> zones) {
+  const std::string existing = domain.zone.empty() ? domain.parent : domain.zone;
+  const auto zone =
+      std::ranges::find_if(zones, [&](const PublicZone& each) { return each.id == existing || each.name == existing; });
+  if (zone == zones.end()) co_return std::nullopt;
+  const Result<ZoneRecords, aws::ApiError> records = co_await list_zone_records(backend, zone->id);
+  if (!records)
+    co_return lookup_failed(fmt::format("Cannot read the zone {}: {}", zone->name, records.error().describe()), "");
+  // In a parent zone, the cluster writes the domain's own delegation.
+  const ZoneRecord* delegation =
+      find_delegation(*records, domain.zone.empty() ? domain.name.substr(domain.name.find('.') + 1) : domain.name);
+  if (delegation == nullptr || (domain.zone.empty() && std::ranges::any_of(zones, [&](const PublicZone& each) {
+                                  return each.is_own && each.name == delegation->name;
+                                })))
+    co_return std::nullopt;
+  co_return Finding{Finding::Level::kError, "domain",
+                    fmt::format("the zone {} has delegated {} to {}", zone->name, delegation->name, delegation->values),
+                    "Nobody would see the cluster's records. Use the zone of those servers, or set dns_zone = "
+                    "\"external\" in cluster.tfvars."};
 }
 
 bool names_amazon(const std::string& record) {
@@ -174,6 +198,10 @@ Task<std::vector<Finding>> examine_domains(aws::Backend& backend, const Values& 
       Finding finding =
           co_await examine_domain(backend, domain, domains.front().name, *zones, resolver, chooses_stacks(values));
       findings.push_back(std::move(finding));
+    }
+    if (zones && domain.zone != kExternalDns) {
+      std::optional<Finding> delegated = co_await examine_subtree(backend, domain, *zones);
+      if (delegated) findings.push_back(std::move(*delegated));
     }
     if (resolver && requests_certificate) findings.push_back(caa_finding(domain.name, resolver));
   }

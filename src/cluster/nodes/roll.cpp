@@ -75,7 +75,7 @@ class Roll {
     if (!outdated.empty()) TRY(get_approval(outdated.size(), volumes));
     // The question may have been open for long.
     TRY(reporter_.check_interrupt());
-    TRY(lock_.renew());
+    TRY(options_.approved ? lock_.renew() : lock_.renew_now());
     if (!options_.approved) TRY(refresh());
     TRY(options_.back ? restore_launch(*record_.before) : record_old_launch(outdated));
     Status<> replaced = replace_nodes();

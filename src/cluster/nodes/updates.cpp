@@ -4,9 +4,9 @@
 
 #include "base/age.h"
 #include "cluster/health/health_nodes.h"
+#include "cluster/leader_requests.h"
 #include "cluster/may_change.h"
 #include "cluster/wait.h"
-#include "cluster/wake_nodes.h"
 
 namespace terrace::cluster {
 
@@ -21,11 +21,10 @@ Status<> require_nodes(Directory& directory) {
 }
 
 // Stores the request, and returns the first report that has it.
-Result<UpdateReport> send_request(Directory& directory, const UpdateRequest& request, Duration timeout) {
+Result<UpdateReport> request_update(Directory& directory, const UpdateRequest& request, Duration timeout) {
   const Cluster& cluster = directory.cluster();
   const std::string unconfirmed = request.hold ? "The hold is not confirmed" : "The resumption is not confirmed";
-  TRY(cluster.write(kUpdateRequest, request));
-  wake_etcd_nodes(cluster);
+  TRY(send_request(cluster, directory.reporter, Leader::kEtcd, [&] { return cluster.write(kUpdateRequest, request); }));
   const std::string stored = "The request is stored, and takes effect when a leader of etcd reads it. ";
   const WaitOptions wait{
       .timeout = timeout,
@@ -33,10 +32,10 @@ Result<UpdateReport> send_request(Directory& directory, const UpdateRequest& req
                     stored + "None has within " + elapsed_text(timeout) + ". Run \"terrace status\"."}};
   std::optional<UpdateReport> report;
   directory.reporter.progress("Waiting for the leader of etcd");
-  const Status<> waited = wait_until(cluster.loop, directory.reporter, wait, [&]() -> Result<Poll> {
+  const Status<> waited = await_leader(cluster, directory.reporter, wait, stored, [&]() -> Result<Poll> {
     const std::optional<ClusterReport> etcd = TRY(cluster.read(kEtcdReport, IfDamaged::kNoValue)).value;
     if (etcd && !etcd->updates && is_recent_report(etcd->time, cluster.aws_time()))
-      return fail_with(Error::kOther, unconfirmed, stored + kOldLeader);
+      return fail_with(Error::kRefused, unconfirmed, stored + kOldLeader);
     report = etcd ? etcd->updates : std::nullopt;
     if (report && report->request == request.id) return Poll::kDone;
     if (TRY(cluster.read(kUpdateRequest)).value.value_or(UpdateRequest()).id != request.id)
@@ -71,7 +70,7 @@ Status<> hold_updates(Directory& directory, const std::string& why, Duration tim
   TRY(require_nodes(directory));
   const Cluster& cluster = directory.cluster();
   const UpdateRequest request{cluster.random.uuid(), UpdateHold{cluster.who, why, whole_seconds(cluster.aws_time())}};
-  const UpdateReport report = TRY(send_request(directory, request, timeout));
+  const UpdateReport report = TRY(request_update(directory, request, timeout));
   std::string text = "Updates are held: no node begins a reboot until you run \"terrace updates resume\".";
   if (!report.rebooting.empty())
     text += "\nThese nodes may already be rebooting: " + some_of({report.rebooting.begin(), report.rebooting.end()});
@@ -90,7 +89,7 @@ Status<> resume_updates(Directory& directory, Duration timeout) {
     request.dismissed.insert(each.id);
     dismissed.push_back(each.instance);
   }
-  const UpdateReport report = TRY(send_request(directory, request, timeout));
+  const UpdateReport report = TRY(request_update(directory, request, timeout));
   if (!report.failed.empty())
     return refuse("Updates have stopped again",
                   report.failed.front().instance + " has failed meanwhile. Run \"terrace updates status\".");

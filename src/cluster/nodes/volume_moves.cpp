@@ -83,7 +83,7 @@ Result<std::string> VolumeMoves::step(const std::optional<AppsReport>& report,
     request_.kind = DataJobKind::kMove;
     request_.app = volume.app;
     request_.instance = volume.instance;
-    job_ = TRY(request_data_job(cluster_, request_));
+    job_ = TRY(request_data_job(cluster_, reporter_, request_));
     return fmt::format("moving the volumes of {} from {}", volume.app, volume.instance);
   }
   return std::string();

@@ -148,7 +148,13 @@ Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const
   std::ranges::move(uses_by_objects(objects, directory.stacks()), std::back_inserter(uses));
   Ordering ordering = order_stacks(plans, directory.stacks().order(), uses);
   diagnostics.append(refuse_conflicts(directory.stacks(), plans, objects, ordering.conflicts));
+  if (!diagnostics.has_errors()) diagnostics.append(check_deletions(directory, plans));
   return {std::move(ordering.orders), diagnostics};
+}
+
+Diagnostics check_deletions(Directory& directory, const Plans& plans) {
+  const Result<Diagnostics> zones = review_deleted_zones(directory, plans);
+  return zones.ok() ? *zones : plan_unchecked(zones.error());
 }
 
 Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan) {
@@ -158,6 +164,8 @@ Diagnostics check_stack_edit(Directory& directory, const std::string& stack, con
   values.region = values.text("region");
   values.profile = values.text("profile");
   Diagnostics diagnostics = check_identity(directory, values);
+  if (!diagnostics.has_errors() && plan.mode == plan::Mode::kDestroy)
+    return check_deletions(directory, {{stack, &plan}});
   if (diagnostics.has_errors() || plan.mode != plan::Mode::kNormal) return diagnostics;
   Checked<StackOrders> orders = order_edits(directory, {{stack, &plan}}, {stack});
   if (!orders.diagnostics.has_errors()) orders.diagnostics.append(refuse_order(orders.value, stack));

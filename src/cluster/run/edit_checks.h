@@ -17,4 +17,7 @@ Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const
 // The same for an apply in the folder of a stack, whose plan has its own values.
 Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan);
 
+// Returns errors for deletions that AWS would refuse. order_edits() includes them.
+Diagnostics check_deletions(Directory& directory, const Plans& plans);
+
 }  // namespace terrace::cluster

@@ -201,6 +201,7 @@ Status<> add_certificate_facts(Directory& directory, HealthFacts& facts) {
     certificates.read_without_keys(stored->certificates);
   facts.certificates = certificates.reports();
   const auto may_exist = [&](const char* stack) { return directory.was_created(stack) || !directory.can_read(stack); };
+  facts.has_wide_deploy_roles = directory.values().flag("wide_deploy_roles");
   facts.uses_site_certificate = may_exist("elb-ci") || may_exist("elb-dockerhub");
   return {};
 }

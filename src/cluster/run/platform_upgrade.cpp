@@ -4,11 +4,14 @@
 #include <re2/re2.h>
 #include <algorithm>
 #include <set>
+#include "base/build_info.h"
 #include "cluster/directory/moved_blocks.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/directory/platform_record.h"
 #include "cluster/directory/text_merge.h"
+#include "cluster/directory/values_file.h"
 #include "cluster/etcd/etcd_versions.h"
+#include "cluster/run/upgrade_duties.h"
 #include "hcl/parser.h"
 #include "stacks/state_places.h"
 
@@ -62,6 +65,7 @@ class Upgrade {
       for (const auto& [path, text] : *files) paths.insert(path);
     }
     for (const std::string& path : paths) TRY(compare(path));
+    keep_wide_roles();
     add_backends();
     TRY(compare_agents());
     return UpgradePlan{changes_, notes_, changes_.empty() && old_ == new_};
@@ -79,6 +83,11 @@ class Upgrade {
           fmt::format(
               "{} records the original files of this directory. Restore it from git or a backup. Nothing was changed.",
               kPlatformRecord));
+    if (const std::string version = take_version(*files); is_newer_than_this_program(version))
+      return refuse("This directory is of a newer terrace",
+                    fmt::format("terrace {} has written its files, and this is {}. Nothing was changed. Install the "
+                                "newer one.",
+                                version, kVersion));
     old_ = std::move(*files);
     return {};
   }
@@ -87,6 +96,7 @@ class Upgrade {
   Status<> read_values() {
     Result<std::string, FileError> text = host_.files.read(kValuesFile);
     if (!text) return upgrade_failed(text.error());
+    values_ = *text;
     auto source = std::make_shared<SourceFile>(SourceFile{kValuesFile, *text});
     Checked<hcl::File> file = hcl::parse_file(source);
     TRY(host_.reporter.check(file.diagnostics));
@@ -98,6 +108,7 @@ class Upgrade {
     const auto written = [&](const char* name, const char* otherwise) {
       return values.contains(name) ? values[name] : otherwise;
     };
+    notes_ = upgrade_duties(host_.files, old_, values_);
     const std::string name = written("cluster_name", "\"\"");
     const auto old_values = old_.find(std::string("cluster/") + kValuesFile);
     for (const OptInValue& each : kOptInValues) {
@@ -151,6 +162,13 @@ class Upgrade {
       if (merged.text != *own) changes_.push_back({target, *own, std::move(merged.text), false, merged.conflicts});
     }
     return {};
+  }
+
+  void keep_wide_roles() {
+    if (!has_unstated_wide_roles(old_, values_)) return;
+    auto change = std::ranges::find(changes_, kValuesFile, &FileChange::path);
+    if (change == changes_.end()) change = changes_.insert(change, {kValuesFile, values_, values_, false, 0});
+    change->after = with_value(change->after.value_or(values_), "wide_deploy_roles", "true");
   }
 
   // Neither another minor version of etcd nor an earlier release must reach the members with their next reboot.
@@ -235,6 +253,7 @@ class Upgrade {
   const Host& host_;
   const AgentArchives& agents_;
   stacks::StatePlace states_;
+  std::string values_;  // the text of cluster.tfvars
   PlatformText old_;
   PlatformText new_ = current_platform();
   Placeholders placeholders_;

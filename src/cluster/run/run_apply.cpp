@@ -91,11 +91,15 @@ Task<void> StacksRun::apply_one(std::string name) {
     co_await usable;
     if (blocked.empty() && runs_.at(other)->not_applied) blocked = other;
   }
+  // The timer of the renewals stands still while a laptop sleeps.
+  Status<> locked;
+  if (lock_ != nullptr && !interrupt_->requested) locked = co_await lock_->renew_in_task();
   std::string reason;
   if (interrupt_->requested)
     reason = "interrupted";
-  else if (lock_ != nullptr && lock_->is_lost())
-    reason = "this run has lost its lock on the cluster";
+  else if (!locked.ok())
+    reason = locked.error().code == Error::kConflict ? "this run has lost its lock on the cluster"
+                                                     : "this run can't renew its lock on the cluster";
   else if (!blocked.empty())
     reason = plan_flags_.destroy ? blocked + " depends on this stack and failed"
                                  : fmt::format("depends on {}, which failed", blocked);

@@ -43,6 +43,8 @@ bool StacksRun::has_changes() const {
 }
 
 void StacksRun::check_edits() {
+  const bool is_whole = plans().size() == selected_.size();  // a failed plan would leave its records out
+  if (plan_flags_.destroy && is_whole) refusal_ = check_deletions(directory_, plans());
   if (plan_flags_.destroy || plan_flags_.refresh_only) return;
   Checked<StackOrders> orders = order_edits(directory_, plans(), selected_);
   refusal_ = std::move(orders.diagnostics);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include "aws/objects.h"
+#include "aws/provider/values.h"
 #include "base/encoding.h"
 #include "cluster/cluster_lock.h"
 #include "cluster/may_change.h"
@@ -37,7 +38,12 @@ Result<KeyPair> import_key_pair(Directory& directory, const std::string& half) {
   const std::string text = half + " " + name;
   nlohmann::json params = {{"KeyName", name}, {"PublicKeyMaterial", base64_encode(text)}};
   params["TagSpecifications"][0]["ResourceType"] = "key-pair";
-  params["TagSpecifications"][0]["Tags"][0] = {{"Key", "Cluster"}, {"Value", name}};
+  const auto given = directory.values().all.find("tags");
+  const bool has_tags = given != directory.values().all.end() && given->second.has_content();
+  nlohmann::json tags = has_tags ? aws::to_json(given->second) : nlohmann::json::object();
+  tags["Cluster"] = name;
+  for (const auto& [key, value] : tags.items())
+    params["TagSpecifications"][0]["Tags"].push_back({{"Key", key}, {"Value", value}});
   const std::string id =
       TRY(directory.cluster().call("Importing the key pair", "ec2", "ImportKeyPair", params)).value("KeyPairId", "");
   directory.reporter.say(fmt::format("Imported the key pair {} into EC2 ({})", name, id));

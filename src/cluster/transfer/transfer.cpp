@@ -66,7 +66,7 @@ Result<LocalData> survey(const std::string& path) {
   for (auto each = data.is_folder ? fs::recursive_directory_iterator(path, error) : end; !error && each != end;
        each.increment(error)) {
     if (::lstat(each->path().c_str(), &info) != 0 ||
-        (S_ISDIR(info.st_mode) && ::access(each->path().c_str(), R_OK) != 0))
+        ((S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) && ::access(each->path().c_str(), R_OK) != 0))
       return refuse("Cannot read " + each->path().string(), std::string(std::strerror(errno)) + ".");
     ++data.entries;
     if (S_ISREG(info.st_mode)) data.bytes += static_cast<uint64_t>(info.st_size);
@@ -100,7 +100,8 @@ class Import {
     TRY(approve());
     DataRequest request = TRY(upload(identity));
     TRY(require_no_session_lock(host_, apps_.cluster));  // an upload can take long
-    return request_data_job(apps_.cluster, std::move(request), restore_job_id(apps_.cluster, data, identity));
+    return request_data_job(apps_.cluster, apps_.reporter, std::move(request),
+                            restore_job_id(apps_.cluster, data, identity));
   }
 
  private:
@@ -136,17 +137,26 @@ class Import {
     return check_stoppable(data.volumes, app, copy_->name);
   }
 
+  std::string owner_sentence() const {
+    const ImportedData& files = options_.files;
+    if (files.keeps_owners)
+      return fmt::format("The files keep their owners, and the volume's folder goes to {}.", local_.owner);
+    if (files.owner.empty()) return "The files get the owner of the volume's folder. -owner chooses another.";
+    return fmt::format("The files and the volume's folder go to {}.", files.owner);
+  }
+
   Status<> approve() const {
     const std::string replaced = !copy_ ? "all tables of the database " + options_.app
                                         : fmt::format("all files of {} on {}{}", copy_->name, copy_->instance,
                                                       copy_->bytes ? " (" + size_text(*copy_->bytes) + ")" : "");
     apps_.reporter.say(fmt::format("This replaces {} by {} ({}).", replaced, options_.path, size_text(local_.bytes)));
+    if (copy_) apps_.reporter.say(owner_sentence());
     apps_.reporter.say(fmt::format(
         "After the upload, {} is stopped for the restore, and then runs its migrations. {}", options_.app,
         options_.consent.skips_backup ? "The present data is lost." : "Its present data is backed up first."));
-    return confirm_restore(apps_,
-                           {"Import", fmt::format("Do you really want to replace that data of {}?", options_.app)},
-                           options_.consent, true);
+    return confirm_restore(
+        apps_, {copy_ ? "Copy" : "Import", fmt::format("Do you really want to replace that data of {}?", options_.app)},
+        options_.consent, true);
   }
 
   Result<DataRequest> upload(const RestoreIdentity& identity) {

@@ -1,6 +1,7 @@
 #include "node/apps/log_responder.h"
 
 #include <fmt/format.h>
+#include <utility>
 
 #include "aws/timestamp.h"
 #include "node/apps/tasks/swarm_logs.h"
@@ -45,13 +46,14 @@ std::string since_text(const std::string& time) {
 }  // namespace
 
 void LogResponder::start() {
+  has_news_ = true;
   if (is_running_) return;
   is_running_ = true;
   tasks_.add(run());
 }
 
 Task<void> LogResponder::run() {
-  co_await log_exceptions(log_, respond_to_all());
+  while (std::exchange(has_news_, false)) co_await log_exceptions(log_, respond_to_all());
   is_running_ = false;
 }
 
@@ -113,6 +115,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
     }
     if (clock_.monotonic() - began >= kMaxFollowTime) ready_nodes.clear();
     LogResponse own = co_await read_swarm_logs(docker_, query, ready_nodes);
+    if (blames_only_former_nodes(own.error, observed_.docker().nodes)) own.error.clear();
     if (is_search(request)) select_lines(request, &own.lines);
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
     if (own.error == kTooManyLines) own.error += ". Limit them with -since";

@@ -24,8 +24,8 @@ class LogResponder {
         requests_(std::move(requests)),
         log_(log) {}
 
-  // Responds to all pending requests in the background, unless it is already doing so. Also deletes its responses
-  // that are an hour old.
+  // Responds to all pending requests in the background. If it is already doing so, it lists them again afterwards.
+  // Also deletes its responses that are an hour old.
   void start();
 
  private:
@@ -43,6 +43,7 @@ class LogResponder {
   WarnOnce warnings_{log_};
   std::map<std::string, Duration> responses_;  // when each key was written; monotonic
   bool is_running_ = false;
+  bool has_news_ = false;  // start() was called since the last listing
 };
 
 }  // namespace terrace::node

@@ -49,6 +49,8 @@ Task<Status<>> RebootTrial::prepare(bool is_update, bool has_substitute, std::se
     if (answers) working.routes.insert(route);
   }
   Result<std::map<std::string, std::string>> services = co_await probes_.services(0);
+  // An update's trial would check nothing. Another reboot goes on, because it may be what Docker needs.
+  if (is_update && !services.ok()) co_return Failure{services.error()};
   for (const auto& [service, fault] : std::move(services).value_or({})) {
     if (fault.empty()) working.services.insert(service);
   }

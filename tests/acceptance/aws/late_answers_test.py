@@ -6,6 +6,7 @@ import unittest
 
 import botocore.session
 import cluster
+import policy_users
 import world
 
 
@@ -22,6 +23,27 @@ class Platform(unittest.TestCase):
         made.terrace("up", "-auto-approve", "all")
         made.terrace("plan", "-detailed-exitcode", "all")
         made.terrace("down", "-auto-approve", "all")
+        self.assertEqual(world.added(world.inventory(self.moto.endpoint), before), {})
+
+    def test_a_tag_condition_denies_what_is_new_or_gone(self):
+        made = cluster.Cluster(self.moto.endpoint, 'topology = "private"\n')
+        self.addCleanup(made.close)
+        proxy = world.Proxy(self.moto.endpoint)
+        self.addCleanup(proxy.close)
+        operator = policy_users.operator_of(made.terrace, self.moto.endpoint)
+        operator.environment["AWS_ENDPOINT_URL"] = proxy.endpoint
+        before = world.inventory(self.moto.endpoint)
+        self.moto.late_answers()
+        operator("up", "-auto-approve", "vpc")
+        answered = set()
+
+        def lose_first_response(_, request):
+            if request.service == "ec2" and request.operation.startswith("Delete") and request.body not in answered:
+                answered.add(request.body)
+                raise ConnectionError
+
+        proxy.after = lose_first_response
+        operator("down", "-auto-approve", "vpc")
         self.assertEqual(world.added(world.inventory(self.moto.endpoint), before), {})
 
     def test_workers_come_up_in_a_new_account(self):

@@ -6,6 +6,7 @@ import unittest
 from typing import Any
 
 import cluster
+import questions
 import world
 
 MAIL = "example.com.", "MX", "10 mail.example.net."
@@ -79,7 +80,50 @@ class Domains(Case):
 
         self.assertIn("These names stop resolving", self.say("down -auto-approve -force all"))
         del before[SITE[:2]]
-        self.assertEqual(self.records(zone), before)
+        self.assertEqual({key: value for key, value in self.records(zone).items() if key[0][0] != "_"}, before)
+
+    def point(self, zone: str, name: str, kind: str, value: str) -> None:
+        record = {"Name": name, "Type": kind, "TTL": 60, "ResourceRecords": [{"Value": value}]}
+        batch = {"Changes": [{"Action": "UPSERT", "ResourceRecordSet": record}]}
+        self.route53.change_resource_record_sets(HostedZoneId=zone, ChangeBatch=batch)
+
+    def test_a_record_with_a_new_owner_stays(self) -> None:
+        zone = self.zone_with()
+        self.set(dns_zone='"example.com"')
+        self.say("up -auto-approve https")
+        self.point(zone, "*.example.com.", "A", "203.0.113.9")
+        taken = self.records(zone)
+        self.assertIn("*.example.com A 203.0.113.9", self.say("up -auto-approve -only https", 1))
+        self.assertIn("203.0.113.9", self.say("plan -destroy https"))
+        self.set(https_records='["*.example.com"]')
+        self.say("up -auto-approve -only https")
+        self.assertNotEqual(self.records(zone), taken)
+        ended = questions.answer(self.terrace, "down https", lambda: self.point(zone, "*.example.com.", "A", SITE[2]))
+        self.assertEqual((ended, self.records(zone)), ((0, True), taken))
+
+    def test_a_delegation_counts_for_its_subtree(self) -> None:
+        zone = self.zone_with(("a.b.apps.example.com.", "TXT", '"a"'), ("eu.example.com.", "NS", "ns.example.net"))
+        before = self.records(zone)
+        self.set(domain='"apps.example.com"', dns_parent_zone='"example.com"')
+        self.assertIn("a.b.apps.example.com TXT", self.say("up -auto-approve route53", 1))
+        self.set(domain='"apps.eu.example.com"')
+        for line in "doctor https", "up -auto-approve route53":
+            self.assertIn("ns.example.net", self.say(line, 1))
+        self.set(dns_parent_zone="null", dns_zone='"example.com"')
+        self.assertIn("ns.example.net", self.say("doctor https", 1))
+        self.assertEqual((self.records(zone), self.cluster.states()), (before, {}))
+
+    def test_an_own_zone_keeps_what_is_in_use(self) -> None:
+        self.say("up -auto-approve route53")
+        self.publish("example.com", "NS", *json.loads(self.terrace("output", "-json", "route53", "name_servers")))
+        self.say("up -auto-approve https")
+        zone = json.loads(self.terrace("output", "-json", "route53", "public_zone_id"))
+        self.set(more_domains='{ "eu.example.com" = null }')
+        self.assertNotIn('validation["domain"]', self.say("up -auto-approve -only https"))
+        self.point(zone, *MAIL)
+        before = self.cluster.states()
+        self.assertIn("example.com MX", self.say("down -auto-approve -force all", 1))
+        self.assertEqual(self.cluster.states(), before)
 
     def test_a_subdomain_is_delegated_and_a_failed_certificate_is_replaced(self) -> None:
         caa = "example.com.", "CAA", '0 issue "letsencrypt.org"'

@@ -119,7 +119,7 @@ class Health(Reports, unittest.TestCase):
         for verb in "status", "hold", "resume":
             self.assertIn("older agent", self.terrace("updates", verb, expect=1))
         self.edit("status", lambda report: report.update(updates={"request": "an earlier one"}))
-        self.assertIn("not confirmed", self.terrace("updates", "hold", "-timeout=1s", expect=1))
+        self.assertIn("not confirmed", self.terrace("updates", "hold", "-timeout=1s", expect=2))
         self.assertIn("Updates are held", self.terrace("events"))
 
     def test_the_dashboard_needs_no_directory(self) -> None:

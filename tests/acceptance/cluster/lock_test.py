@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 import cluster
+import questions
 import world
 from polling import until
 
@@ -35,6 +36,9 @@ OTHERS = {
     "apps remove": "the swarm leader puts requests in order",
     "apps restore": "the same as apps remove",
     "apps volumes delete": "the same as apps remove",
+    "apps import": "the same as apps remove",
+    "apps copy": "the same as apps remove",
+    "apps deploy": "it lists an application with up",
     "refresh": "data_loss_test.py has it, with shared states",
     "upgrade": "it changes only files",
     "selftest": "it has a cluster of its own",
@@ -124,6 +128,37 @@ class Lock(cluster.AppliedCase):
                 asking.kill()
         clone.terrace("keys", "create")
         self.assertEqual(self.versions(), [])
+
+    def test_a_run_that_waits_for_it_holds_no_state(self) -> None:
+        self.edit_workers()
+        self.hold()
+        with self.terrace.start("up", "-auto-approve", "-lock-timeout=1m", "worker") as waiting:
+            until("up waits", lambda: any(each.path.endswith("/lock.json") for each in self.proxy.requests))
+            self.terrace("plan", "worker")
+            self.s3.delete_object(**PLACE)
+            waiting.communicate(timeout=120)
+        self.assertEqual(waiting.returncode, 0)
+
+    def test_nothing_is_changed_if_it_goes_to_another_run_during_a_question(self) -> None:
+        self.terrace("keys", "create")
+        self.terrace("certs", "create")
+        self.edit_workers()
+        self.s3.put_object(Bucket=PLACE["Bucket"], Key="etcd/snapshots/2020-01-01T00-00-00Z.db", Body=b"data")
+        asked = 0
+        for command in CHANGES:
+            self.s3.delete_object(**PLACE)
+
+            def take_lock() -> None:
+                self.hold()
+                self.proxy.clear()
+
+            with self.subTest(command):
+                code, was_asked = questions.answer(self.terrace, command.replace("-auto-approve", ""), take_lock)
+                asked += was_asked
+                changes = [each for each in self.proxy.requests if not READS.match(each.operation)]
+                changes = [each for each in changes if not each.path.endswith("/lock.json")]
+                self.assertTrue(not was_asked or (code, changes) == (1, []), (code, changes))
+        self.assertGreater(asked, 8)
 
     def test_it_does_not_keep_its_bucket(self) -> None:
         self.terrace("down", "-auto-approve", "all")

@@ -1,8 +1,12 @@
 """`terrace upgrade` of directories that the first release wrote. That release's files come from git."""
 
+import contextlib
+import gzip
 import io
+import json
 import pathlib
 import subprocess
+import sys
 import tarfile
 import tempfile
 import unittest
@@ -72,6 +76,8 @@ class Upgrade(unittest.TestCase):
         expected = new.pop(values).decode().replace('"harbor.internal"', '"cluster.local"')
         expected = expected.replace("protect_data = true", "protect_data = false")
         expected = expected.replace('backups = { schedule = "@daily", keep = 14 }', "backups = null")
+        disks = "{ root = 16, docker = 12, data = %d }"
+        expected = expected.replace(f"etcd_disk_gib = {disks % 16}", f"# etcd_disk_gib      = {disks % 100}")
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
             expected = expected.replace(f'"{value}"', "null")
         self.assertEqual(upgraded.pop(values).decode(), expected)
@@ -83,12 +89,51 @@ class Upgrade(unittest.TestCase):
         self.change("cluster.tfvars", 'region = "', 'protect_data = true\nregion = "')
         output = self.terrace("upgrade", "-auto-approve")
         notes = " ".join(output.partition("\nFiles:\n")[0].split())
-        self.assertTrue(notes.startswith("Before you upgrade: * Containers stay off."), notes)
-        for words in ("TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms"):
+        self.assertTrue(notes.startswith("Before you upgrade: * "), notes)
+        self.assertNotIn("os_version", notes)
+        for words in ("Containers stay off", "SSL_CERT_FILE", "TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms"):
             self.assertIn(words, notes)
         self.assertNotIn("protect_data", notes)
         self.assertRegex(output, r"(?m)^  changed  stacks/vpc/: \d+ files$")
         self.assertNotIn("@@", output)
+
+    def edit_record(self, change):
+        path = self.directory / ".terrace/platform.gz"
+        record = json.loads(gzip.decompress(path.read_bytes()))
+        change(record)
+        path.write_bytes(gzip.compress(json.dumps(record).encode()))
+
+    def test_a_directory_of_a_newer_release_stays(self):
+        self.terrace("upgrade", "-auto-approve")
+        self.edit_record(lambda record: record.update({".terrace/version": "99.0.0", "stacks/vpc/main.tf": ""}))
+        before = contents(self.directory)
+        self.assertIn("99.0.0", self.terrace("upgrade", "-auto-approve", expect=1))
+        self.assertEqual(contents(self.directory), before)
+
+    def test_a_deploy_role_keeps_its_width(self):
+        self.terrace("upgrade", "-auto-approve")
+        values, roles = self.directory / "cluster.tfvars", "stacks/applications/deploy_roles.tf"
+        claim = "repo:acme@123/shop@456:ref:refs/heads/main"
+        text = values.read_text().replace("container_network = null", 'container_network = "10.240.0.0/13"')
+        moto = self.enterContext(contextlib.closing(world.Moto()))
+        for release, is_wide in ("fe732cdc", False), ("9173c602", True):
+            values.write_text(text + f'applications = {{ shop = {{ github = "{claim}" }} }}\n')
+            old = subprocess.check_output(["git", "show", f"{release}:platform/{roles}"], cwd=world.ROOT, text=True)
+            (self.directory / roles).write_text(old)
+            self.edit_record(lambda record, old=old: record.update({roles: old}))
+            self.assertEqual("wide_deploy_roles" in self.terrace("upgrade", "-auto-approve"), is_wide)
+            self.terrace("up", "-auto-approve", "applications", endpoint=moto.endpoint)
+            job = world.ci_environment(moto.endpoint, "harbor-deploy-shop", claim, self.folder)
+            # A job with 9173c602 begins with HeadBucket, and takes only 404 for an object that is missing.
+            script = f"""import boto3
+s3 = boto3.client("s3", region_name="{world.REGION}")
+s3.head_bucket(Bucket="{world.ACCOUNT}-harbor-cloudinit")
+try:
+    s3.get_object(Bucket="{world.ACCOUNT}-harbor-cloudinit", Key="etcd/apps/wanted/shop.json")
+except s3.exceptions.NoSuchKey:
+    pass"""
+            done = subprocess.run([sys.executable, "-c", script], env=job, capture_output=True, text=True)
+            self.assertEqual(done.returncode == 0, is_wide, done.stderr)
 
     def test_an_interrupted_upgrade_is_completed(self):
         before = contents(self.directory)

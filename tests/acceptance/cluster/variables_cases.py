@@ -114,6 +114,7 @@ CASES = {
     "topology": values('"private"'),
     "update_channel": values('"beta"', '"lts"'),
     "vpc_cidr": [Edit('"10.20.0.0/16"', refused="10.10.0.0/16"), Edit('"10.10.0.0/17"', refused="10.10.0.0/16")],
+    "wide_deploy_roles": [Edit("true", given=(FROM_GITHUB,))],
     "worker_disk_gib": DISKS,
     "worker_instance_type": TYPES,
     "worker_size": [

@@ -23,6 +23,7 @@ import threading
 from collections.abc import Callable, Iterator
 
 import cluster
+import policy_users
 import world
 from emulator.running_nodes import READING
 from variables_cases import BOUNDARY, CASES, CERTIFICATE, NEWER_RELEASE, PROFILE, RUNNING, ZONE, Edit
@@ -126,10 +127,13 @@ class Running:
         assert not losses, "\n".join(losses)
         return seen["changes"]
 
-    def up(self, may_lose: str = "") -> tuple[str, str]:
+    def up(self, may_lose: str = "", has_policy: bool = False) -> tuple[str, str]:
         """Applies cluster.tfvars. Returns what that did, and the output; of a refusal only its errors."""
-        before = self.destroy_settings()
-        process = self.cluster.terrace.start("up", "-auto-approve", *self.stacks)
+        before, terrace = self.destroy_settings(), self.cluster.terrace
+        if has_policy:
+            terrace = policy_users.operator_of(terrace, self.moto.endpoint)
+            self.moto.watch_nodes()  # the new user is no change of the cluster
+        process = terrace.start("up", "-auto-approve", *self.stacks)
         try:
             output, _ = process.communicate(timeout=120)
         except subprocess.TimeoutExpired:
@@ -186,13 +190,13 @@ def there_and_back(running: Running, name: str, edit: Edit, stacks: list[str]) -
         value = running.value_of(edit)
         edited.cluster.set(name, value)
         assert path.read_text().count(f"{name} = {value}\n") > before.count(f"{name} = {value}\n"), "no edit"
-        did, output = edited.up(edit.loses)
+        did, output = edited.up(edit.loses, has_policy=not edit.refused)
         assert_refusal(name, edit.refused, did, output)
         if did == WITH_ROLL and not any("terrace roll -all" in body for body in DECLARED[name].values()):
             assert "terrace roll " in output, "the plan does not say that running nodes need a roll"
         path.write_text(before)
         try:
-            back, output = edited.up(edit.back_loses)
+            back, output = edited.up(edit.back_loses, has_policy=not edit.back_refused)
             assert_refusal(name, edit.back_refused, back, output)
             assert did != REFUSED or back == NO_EFFECT, "the refused run changed something"
         except AssertionError as error:

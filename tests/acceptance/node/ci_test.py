@@ -186,7 +186,7 @@ services:
         owner = world.Terrace(self.folder, self.operator.environment)
         for words, error in [
             ([], "-cluster=NAME"),
-            (["-cluster="], "Invalid cluster name"),
+            (["-cluster=a_b"], "Invalid cluster name"),
             (["-cluster=other"], "has no cluster other"),
             (["exec", "-cluster=harbor", "shop", "web"], "needs the cluster directory"),
         ]:

@@ -163,6 +163,26 @@ class Imports(PostgresCase, reports.Reports):
         self.assertEqual(self.load(self.dump("extension")), "connect")
         self.assertEqual(self.sql("SELECT *, to_regclass('noise') FROM present"), "1|")
 
+    def test_row_security_is_settled_before_the_application_stops(self) -> None:
+        self.fill_source()
+        policy = 'CREATE POLICY own ON noise TO reports, "old owner" USING (true)'
+        self.sql(f"ALTER TABLE noise FORCE ROW LEVEL SECURITY; {policy}", "admin", "source")
+        dumps = self.dump("plain"), self.dump("custom", "--format=custom")
+        for path in dumps:
+            self.assertEqual(self.load(path), "connect")
+            self.assertIn("ALTER ROLE shop_a BYPASSRLS;", self.said)
+        self.sql("ALTER ROLE shop_a BYPASSRLS", "admin")
+        self.addCleanup(self.sql, "ALTER ROLE shop_a NOBYPASSRLS", "admin")
+        self.sql('ALTER ROLE "old owner" RENAME TO gone', "admin")
+        try:
+            for path in dumps:
+                self.assertEqual(self.load(path), "connect")
+                self.assertIn('"old owner"', self.said)
+        finally:
+            self.sql('ALTER ROLE gone RENAME TO "old owner"', "admin")
+        self.assertEqual(self.load(dumps[1]), "", self.said)
+        self.sql("DROP TABLE noise")  # its policy names a role that the clean-up drops
+
     def test_a_folder_with_its_owners_and_modes(self) -> None:
         uploads = self.folder / "up loads"
         (uploads / "sub/.terrace-restore").mkdir(parents=True, mode=0o750)

@@ -32,7 +32,7 @@ TEST(ClusterLock, StaysWithARunThatWorksForLong) {
     ClusterLock lock(own.cluster(), own);
     ASSERT_TRUE(lock.acquire("up").ok());
     pause(own.cluster().loop, own, minutes(30));
-    EXPECT_FALSE(lock.is_lost());
+    EXPECT_TRUE(lock.renew().ok());
   };
   world.run({works, rival(minutes(20), second)});
   ASSERT_FALSE(second.ok());
@@ -46,8 +46,6 @@ TEST(ClusterLock, ARunThatSleptLearnsThatItIsTakenOver) {
     ClusterLock lock(own.cluster(), own);
     ASSERT_TRUE(lock.acquire("up").ok());
     own.sleep(minutes(21));
-    pause(own.cluster().loop, own, minutes(1));
-    EXPECT_TRUE(lock.is_lost());
     EXPECT_FALSE(lock.renew().ok());
   };
   world.run({sleeps, rival(minutes(20), second)});

@@ -55,7 +55,7 @@ HealthFacts healthy_facts() {
   facts.is_ca_published = facts.wants_containers = true;
   AppReport app;
   app.name = "shop";
-  app.state = "running";
+  app.state = AppState::kRunning;
   app.services.emplace_back().desired = 2;
   app.services[0].running = 2;
   facts.swarm = AppsReport{time_ago(10), {app}, {}};
@@ -77,7 +77,7 @@ void set_marker(HealthFacts& facts, Marker::Kind kind, const char* seed, uint64_
 }
 
 // Adds an application that has had a state for some seconds, and returns its public service.
-ServiceView& add_app(HealthFacts& facts, const char* state, int64_t seconds) {
+ServiceView& add_app(HealthFacts& facts, AppState state, int64_t seconds) {
   facts.swarm->domain = "example.com";
   AppReport& app = facts.swarm->applications.emplace_back();
   app.state = state;
@@ -142,13 +142,13 @@ std::vector<Fault> health_faults() {
          app(f).runs.emplace().push_back({"shop", "1", app(f).services[0].name, RunKind::kSchedule});
          app(f).runs->back().state = RunState::kLost;
        }},
-      {"app_failed", 2, [=](F& f) { app(f).state = "failed"; }},
-      {"app_deploying", 0, [](F& f) { add_app(f, "deploying", 900); }},
-      {"app_deploying", 0, [](F& f) { add_app(f, "deploying", 3600).watch = std::chrono::hours(1); }},
-      {"app_stuck", 2, [](F& f) { add_app(f, "deploying", 901); }},
-      {"app_stuck", 2, [](F& f) { add_app(f, "removing", 901); }},
-      {"app_degraded", 2, [](F& f) { add_app(f, "deploying", 60).running = 0; }},
-      {"app_scaled_to_zero", 0, [](F& f) { add_app(f, "running", 0).desired = 0; }},
+      {"app_failed", 2, [=](F& f) { app(f).state = AppState::kFailed; }},
+      {"app_deploying", 0, [](F& f) { add_app(f, AppState::kDeploying, 900); }},
+      {"app_deploying", 0, [](F& f) { add_app(f, AppState::kDeploying, 3600).watch = std::chrono::hours(1); }},
+      {"app_stuck", 2, [](F& f) { add_app(f, AppState::kDeploying, 901); }},
+      {"app_stuck", 2, [](F& f) { add_app(f, AppState::kRemoving, 901); }},
+      {"app_degraded", 2, [](F& f) { add_app(f, AppState::kDeploying, 60).running = 0; }},
+      {"app_scaled_to_zero", 0, [](F& f) { add_app(f, AppState::kRunning, 0).desired = 0; }},
       {"app_crash_loop", 2, [=](F& f) { app(f).services[0].warnings["crash_loop"] = "a"; }},
       {"app_of_a_newer_agent", 2, [=](F& f) { app(f).services[0].warnings["of_a_newer_agent"] = "a"; }},
       {"app_secret_rejected", 0, [=](F& f) { app(f).rejected_secrets = {"key"}; }},
@@ -195,10 +195,21 @@ TEST(Health, EachFaultIsTheFirstProblem) {
 
 TEST(Health, AFailedApplicationIsCriticalOnlyWithoutTasks) {
   HealthFacts facts = healthy_facts();
-  ServiceView& service = add_app(facts, "failed", 0);
+  ServiceView& service = add_app(facts, AppState::kFailed, 0);
   EXPECT_EQ(judge_health(facts).state(), HealthState::kDegraded);
   service.running = 0;
   EXPECT_EQ(judge_health(facts).state(), HealthState::kCritical);
+}
+
+TEST(Health, APublicServiceWithoutATaskIsCriticalWhateverElseRuns) {
+  using enum AppState;
+  for (const AppState state : {kRunning, kDeploying, kFailed, kRolledBack, kDegraded, kUnknown}) {
+    HealthFacts facts = healthy_facts();
+    add_app(facts, state, 60).running = 0;
+    ServiceView& database = facts.swarm->applications.back().services.emplace_back();
+    database.desired = database.running = 1;
+    EXPECT_EQ(judge_health(facts).state(), HealthState::kCritical) << to_string(state);
+  }
 }
 
 TEST(Health, NoCombinationOfFaultsIsHealthy) {

@@ -130,7 +130,11 @@ TEST(SshBlock, IsAnIpv4BlockThatBeginsWithItsFirstAddress) {
 TEST(PlatformRecord, IsReadAsItWasPacked) {
   const PlatformText files = current_platform();
   EXPECT_TRUE(files.contains("stacks/vpc/main.tf"));
-  EXPECT_EQ(unpack(pack(files)), files);
+  PlatformText read = unpack(pack(files)).value();
+  const std::string version = take_version(read);
+  EXPECT_EQ(read, files);
+  EXPECT_FALSE(is_newer_than_this_program(version));
+  EXPECT_TRUE(is_newer_than_this_program("1" + version));
   const std::string packed = pack(files);
   for (const std::string& damaged :
        {std::string(), std::string("text"), packed.substr(0, packed.size() / 2), pack({}).substr(4)})

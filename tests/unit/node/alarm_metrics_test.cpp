@@ -17,7 +17,7 @@ constexpr int64_t kDay = 86400;
 AlarmFacts healthy_facts() {
   AppReport app;
   app.name = "shop";
-  app.state = "running";
+  app.state = AppState::kRunning;
   app.is_ended = true;
   app.runs.emplace();
   return {kNow, std::vector<Machine>(2), kNow - 3600, kNow + 30 * kDay,
@@ -43,7 +43,7 @@ TEST(AlarmMetrics, SendsOnlyWhatWasObserved) {
 TEST(AlarmMetrics, AFailedDeployCountsOnceAndStaysDegraded) {
   AlarmFacts facts = healthy_facts();
   AppReport& app = facts.apps.value().applications[0];
-  app.state = "failed";
+  app.state = AppState::kFailed;
   app.failed = "v2";
   app.since = kNow;
   const AlarmSample first = sample_for_alarms(facts, {});

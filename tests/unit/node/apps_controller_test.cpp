@@ -43,6 +43,7 @@ class FakeServices final : public Network, public Processes {
   std::vector<std::string> deployed;  // the stack of each `docker stack deploy`
   std::string folder;                 // with the files of the last one
   std::string docker_logs;
+  std::function<void()> on_logs;  // called once
   ExitStatus deploy_status;
   int secret_version = 1;
   int bucket_writes = 0;
@@ -83,6 +84,7 @@ class FakeServices final : public Network, public Processes {
     const std::string target = request.url.substr(std::string("http://docker").size());
     const std::string path = target.substr(0, target.find('?'));
     if (request.method == "POST") docker_posts.push_back(path);
+    if (path.ends_with("/logs") && on_logs) std::exchange(on_logs, nullptr)();
     request.on_body(path.ends_with("/logs") ? docker_logs : docker.contains(path) ? docker[path].dump() : "[]");
     return ok("");
   }
@@ -614,7 +616,10 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   refresh_after(seconds(0));
   fake_.docker_logs = "2026-01-01T00:00:00Z a=b started\n";
   fake_.bucket[requests + "1.json"] = to_text(LogRequest{"shop", "web", 10, ""});
-  fake_.bucket[requests + "2.json"] = to_text(LogRequest{"shop", "db", 10, ""});
+  fake_.on_logs = [&] {  // the second comes while the responder is busy
+    fake_.bucket[requests + "2.json"] = to_text(LogRequest{"shop", "db", 10, ""});
+    responder.start();
+  };
   responder.start();
   loop_.run(settle());
   EXPECT_EQ(from_text<LogResponse>(fake_.bucket.at(responses + "1.json"))->lines.at(0).text, "started");
@@ -706,7 +711,7 @@ TEST_F(AppsController, ANewLeaderDoesNotActOnItsOldCache) {
   request("shop", "v1");
   loop_.run(terms.reconcile(true));
   loop_.run(settle());
-  EXPECT_EQ(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->applications.at(0).state, "deploying");
+  EXPECT_EQ(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->applications.at(0).state, AppState::kDeploying);
   fake_.has_bucket = false;
   fake_.etcd.clear();
   loop_.run(terms.reconcile(true));
@@ -787,7 +792,7 @@ class AppsDamage : public AppsController {
     EXPECT_THAT(fake_.docker_posts, IsEmpty());
     ASSERT_EQ(report.applications.size(), 1U);
     EXPECT_EQ(report.applications[0].version, "v1");
-    EXPECT_THAT(report.applications[0].state, testing::AnyOf("running", "rolled back"));
+    EXPECT_THAT(report.applications[0].state, testing::AnyOf(AppState::kRunning, AppState::kRolledBack));
     if (must_be_named) {
       EXPECT_THAT(report.problems, testing::Contains(HasSubstr(key)));
     }

@@ -71,6 +71,16 @@ TEST_F(SwarmLogs, DoesNotWaitForANodeThatIsDown) {
   EXPECT_THAT(arguments_, testing::IsEmpty());
 }
 
+TEST_F(SwarmLogs, MissesNothingOfANodeThatHasLeft) {
+  const std::vector<SwarmNode> nodes = {{.id = "n1"}};
+  const std::string start = "incomplete log stream. some logs could not be retrieved for the following reasons: ";
+  EXPECT_TRUE(blames_only_former_nodes(start + "node n2 is not available, node n3 is not available", nodes));
+  for (const char* reasons : {"node n1 is not available", "node n2 is not available, node n1 is not available",
+                              "node n2 is not available, task t has not been scheduled"})
+    EXPECT_FALSE(blames_only_former_nodes(start + reasons, nodes)) << reasons;
+  EXPECT_FALSE(blames_only_former_nodes(start + "node n2 is not available", {})) << "the nodes are not known";
+}
+
 class RunResults : public SwarmLogs {
  protected:
   // Docker has the run's log after `delay`.

@@ -355,6 +355,18 @@ TEST(AppsStep, AnAlarmFailsANewVersion) {
   EXPECT_EQ(next_step(view).next.phase, AppPhase::kRunning);
 }
 
+TEST(AppsStep, AnAlarmThatWasNotSeenIsNotQuiet) {
+  AppView view = deploying();
+  view.services[0].alarm = "errors";
+  view.services[0].watch = std::chrono::minutes(1);
+  view.unread_alarm = "it can't be read";
+  view.now = view.record->since + 120;
+  EXPECT_EQ(next_step(view).move, AppMove::kNothing);
+  view.now = view.record->since + 3600;
+  EXPECT_EQ(next_step(view).next.why, view.unread_alarm);
+  EXPECT_EQ(next_step(view).next.target.version, "v0");
+}
+
 TEST(AppsStep, ANewSwarmGetsEverythingAgain) {
   AppView view = running();
   view.services.clear();
@@ -424,14 +436,14 @@ TEST(AppsDocuments, AreReadBack) {
 TEST(AppsReport, ReportsTheState) {
   const AppView view = running();
   AppReport report = report_of("shop", *view.desired, *view.record, {seen(service(2), {task(1, "running")})});
-  EXPECT_EQ(report.state, "degraded");
+  EXPECT_EQ(report.state, AppState::kDegraded);
   EXPECT_TRUE(report.is_ended);
   const AppsReport all{"2026-01-01T00:00:00Z", {report}, {"The manager i-1 is away."}};
   const AppsReport read = *from_text<AppsReport>(to_text(all));
   EXPECT_EQ(to_text(read), to_text(all));
   EXPECT_EQ(read.applications.at(0).running(), 1U);
   report = report_of("shop", *view.desired, *deploying().record, {});
-  EXPECT_EQ(report.state, "deploying");
+  EXPECT_EQ(report.state, AppState::kDeploying);
   EXPECT_FALSE(report.is_ended);
   AppRecord next = *deploying().record;
   next.deploy = "another";

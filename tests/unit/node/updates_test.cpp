@@ -127,6 +127,7 @@ class FakeProbes final : public ContainerProbes {
   Task<Status<>> reach_other_nodes() override { return probe("network"); }
   Task<Status<>> request(std::string route) override { return probe(route); }
   Task<Result<std::map<std::string, std::string>>> services(int64_t /*since_s*/) override {
+    if (broken.contains("docker")) co_return Failure{"docker"};
     std::map<std::string, std::string> faults;
     faults["web"] = broken.contains("web") ? "it exited" : "";
     co_return faults;
@@ -156,6 +157,13 @@ class RebootTrialTest : public OnVirtualTime {
   FakeProbes probes;
   std::set<std::string> routes = {"shop"};
 };
+
+TEST_F(RebootTrialTest, AnUpdateWaitsUntilDockerListsItsServices) {
+  probes.broken = {"docker"};
+  RebootTrial trial(probes, files, clock, log, root + "/trial.json", "before");
+  EXPECT_FALSE(loop.run(trial.prepare(true, true, routes)).ok());
+  EXPECT_TRUE(loop.run(trial.prepare(false, true, routes)).ok());
+}
 
 TEST_F(RebootTrialTest, OnlyWhatWorkedBeforeMustWorkAgain) {
   for (const std::string part : {"container", "network", "shop", "web"}) {

@@ -96,9 +96,16 @@ Task<bool> disassociate(Context& c) {
   Json params = Json::object();
   params["AssociationId"] = association;
   ApiResult done = co_await c.call("ec2", "DisassociateAddress", std::move(params));
-  if (!done && !is_code(done.error(), {"InvalidAssociationID.NotFound"}))
-    co_return c.fail(done.error(), "disassociating");
-  co_return true;
+  if (done || is_code(done.error(), {"InvalidAssociationID.NotFound"})) co_return true;
+  // An association ends with its NAT gateway. It then has no tags, so a tag condition denies the request.
+  if (is_code(done.error(), {"UnauthorizedOperation"})) {
+    Json query = Json::object();
+    query["AllocationIds"] = Json::array({text_at(c.prior, "id")});
+    ApiResult found = co_await c.call("ec2", "DescribeAddresses", std::move(query));
+    const auto has_it = [&](const Json& address) { return text_at(address, "AssociationId") == association; };
+    if (found && std::ranges::none_of(list_at(*found, "Addresses"), has_it)) co_return true;
+  }
+  co_return c.fail(done.error(), "disassociating");
 }
 
 Task<bool> create_address(Context& c) {

@@ -1,5 +1,6 @@
 // aws_route53_record
 #include <algorithm>
+#include <set>
 
 #include "aws/provider/table.h"
 #include "aws/types/route53/route53.h"
@@ -282,6 +283,37 @@ void take(Context& c, const Json& set) {
   }
 }
 
+// Returns the values of a record set, in a form that can be compared.
+std::set<std::string> targets_of(const Json& set) {
+  std::set<std::string> targets;
+  for (const Json& each : list_at(set, "ResourceRecords")) targets.insert(lower_without_dot(text_at(each, "Value")));
+  if (set.contains("AliasTarget")) {
+    const std::string name = lower_without_dot(text_at(set["AliasTarget"], "DNSName"));
+    targets.insert(name.starts_with("dualstack.") ? name.substr(name.find('.') + 1) : name);
+  }
+  return targets;
+}
+
+// Returns whether `found` has a new owner: it no longer has the value of `attributes`. Warns of that.
+Task<bool> has_new_owner(Context& c, const Json& attributes, const std::string& fqdn, const Json& found) {
+  if (!c.backend.shares_public_zones || found.is_null() || text_at(attributes, "fqdn").empty()) co_return false;
+  const std::set<std::string> targets = targets_of(found);
+  if (targets == targets_of(record_set(attributes, fqdn))) co_return false;
+  Json params = Json::object();
+  params["Id"] = zone_id_of(text_at(attributes, "zone_id"));
+  ApiResult zone = co_await c.backend.batches().share("route53", "GetHostedZone", params, c.region);
+  if (zone && flag_at(object_at((*zone)["HostedZone"], "Config"), "PrivateZone")) co_return false;
+  c.diagnostics.warning("The record of " + fqdn + " is no longer this cluster's",
+                        "Somebody else has pointed it to " + joined(std::vector(targets.begin(), targets.end())) + ".");
+  co_return true;
+}
+
+// ACM has one record for all of an account's certificates of a name, in any region.
+bool is_shared_validation(const Context& c) {
+  return c.backend.shares_public_zones && flag_at(c.prior, "allow_overwrite") &&
+         text_at(c.prior, "name").starts_with('_');
+}
+
 Task<bool> read(Context& c) {
   std::string fqdn;
   Json attributes = c.state;
@@ -292,7 +324,8 @@ Task<bool> read(Context& c) {
     bool ok = co_await find_record(c, attributes, fqdn, found);
     if (!ok) co_return false;
   }
-  if (found.is_null()) {
+  const bool is_foreign = co_await has_new_owner(c, attributes, fqdn, found);
+  if (found.is_null() || is_foreign) {
     c.state = nullptr;
     co_return true;
   }
@@ -306,6 +339,16 @@ Task<bool> update(Context& c) {
   std::string fqdn;
   bool named = co_await find_name(c, c.planned, fqdn);
   if (!named) co_return false;
+  if (c.backend.shares_public_zones && !flag_at(c.planned, "allow_overwrite")) {
+    Json found;
+    const bool is_read = co_await find_record(c, c.prior, fqdn, found);
+    if (!is_read) co_return false;
+    const bool is_done = !found.is_null() && targets_of(found) == targets_of(record_set(c.planned, fqdn));
+    if (!is_done) {
+      const bool is_foreign = co_await has_new_owner(c, c.prior, fqdn, found);
+      if (is_foreign) co_return c.fail("updating", "the record has changed since the plan. Run the command again");
+    }
+  }
   Json changes = Json::array();
   bool other = c.changed("type") || c.changed("set_identifier");
   if (other) {
@@ -324,6 +367,7 @@ Task<bool> update(Context& c) {
 }
 
 Task<bool> remove(Context& c) {
+  if (is_shared_validation(c)) co_return true;
   std::string fqdn;
   Json attributes = c.prior;
   bool named = co_await find_name(c, attributes, fqdn);
@@ -331,6 +375,8 @@ Task<bool> remove(Context& c) {
   Json found;
   bool ok = co_await find_record(c, attributes, fqdn, found);
   if (!ok || found.is_null()) co_return ok;
+  const bool is_foreign = co_await has_new_owner(c, attributes, fqdn, found);
+  if (is_foreign) co_return true;
   Json changes = Json::array();
   changes.push_back(change("DELETE", found));
   std::string zone = zone_id_of(text_at(attributes, "zone_id"));

@@ -28,8 +28,8 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
   if (!json && !report.applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
     for (const AppReport& each : report.applications)
-      rows.push_back({each.name, each.version, each.state, tasks_of(each.running(), each.desired()), each.who,
-                      age_text(each.since, whole_seconds(context.clock.wall()))});
+      rows.push_back({each.name, each.version, to_string(each.state), tasks_of(each.running(), each.desired()),
+                      each.who, age_text(each.since, whole_seconds(context.clock.wall()))});
     context.print(table_text(rows, context.terminal.color()));
   }
   TRY(apps.require_recent(report));
@@ -71,7 +71,7 @@ void print_runs(Context& context, const std::vector<Run>& runs) {
 
 void print_status(Context& context, const AppReport& app, const std::vector<Apps::Version>& versions) {
   const bool color = context.terminal.color();
-  context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, app.state, app.version,
+  context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, to_string(app.state), app.version,
                             visible(app.who), age_text(app.since, whole_seconds(context.clock.wall()))));
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
   if (app.maintenance)

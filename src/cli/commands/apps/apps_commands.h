@@ -31,7 +31,9 @@ class AppsCommand {
   int run(bool changes, Operation operation) {
     return run_query(context_, json, [&](cluster::Directory& directory) -> Result<int> {
       Apps apps = TRY(Apps::open(directory, cluster_name, changes));
-      return context_.exit_code(operation(apps));
+      auto result = operation(apps);
+      if (changes && !result.ok()) return request_exit_code(context_, Failure{result.error()});
+      return context_.exit_code(std::move(result));
     });
   }
   // Waits for a request and prints its result. Returns 0 if it succeeded, 1 if it failed or another request replaced

@@ -260,7 +260,7 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
       "apps backups [options] NAME",
       "Lists the backups of an application, and says when a restore last worked. The list needs only their bucket.");
   AppsCommand command(context, flags);
-  flags.nonempty("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
+  flags.text("from", &from, "BUCKET", "List those in the backup bucket of another cluster.");
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
   const std::string& app = command.rest[0];
@@ -302,11 +302,11 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   flags.boolean("database", &database, "Restore only the database.");
   flags.boolean("lost", &options.scope.is_for_lost, "Restore only the volumes that are lost.");
   flags.boolean("secrets", &options.takes_secrets, "Also restore the secrets that differ from the backup's.");
-  flags.nonempty("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
-  flags.nonempty("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
+  flags.text("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
+  flags.text("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
-  flags.nonempty("certs", &options.certs.path, "DIR",
-                 "The folder certs/ of the cluster that took the backup, if it is another one.");
+  flags.text("certs", &options.certs.path, "DIR",
+             "The folder certs/ of the cluster that took the backup, if it is another one.");
   add_consent_flags(flags, options.consent);
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;

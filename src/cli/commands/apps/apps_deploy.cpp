@@ -287,7 +287,9 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
       TRY(directory.reporter.check_interrupt());
     }
     const std::string next = proposal.empty() ? next_command(apps, plan) : "add the label above, and deploy again";
-    const int code = TRY(command.await(apps, TRY(cluster::deploy(apps, std::move(plan)))));
+    const Result<cluster::AppRequest> request = cluster::deploy(apps, std::move(plan));
+    if (!request.ok()) return request_exit_code(context, Failure{request.error()});
+    const int code = TRY(command.await(apps, *request));
     if (code == 0 && !command.detach) apps.reporter.say("Next: " + next);
     return code;
   });

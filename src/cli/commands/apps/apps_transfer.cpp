@@ -25,7 +25,9 @@ Status<> conclude_import(Apps& apps, const DataJobReport& job, const std::string
 int run_import(Context& context, const AppsCommand& command, const cluster::ImportOptions& options) {
   return run_query(context, command.json, [&](cluster::Directory& directory) -> Result<int> {
     Apps apps = TRY(Apps::open(directory, command.cluster_name, true));
-    return command.await_job(apps, TRY(cluster::request_import(directory, apps, options)),
+    const Result<std::string> id = cluster::request_import(directory, apps, options);
+    if (!id.ok()) return request_exit_code(context, Failure{id.error()});
+    return command.await_job(apps, *id,
                              [&](const DataJobReport& job) { return conclude_import(apps, job, options.path); });
   });
 }
@@ -91,11 +93,11 @@ int apps_copy_command(Context& context, const Arguments& arguments) {
       "afterwards. Out of a volume, it takes a backup, and writes the files to a new folder. After an "
       "interruption, run the same command again.");
   AppsCommand command(context, flags);
-  flags.nonempty("owner", &options.files.owner, "UID:GID",
-                 "The files' owner, or keep. Defaults to that of the volume's own folder.");
-  flags.nonempty("file-mode", &options.files.file_mode, "MODE",
-                 "The files' mode, such as 644. By default they keep theirs.");
-  flags.nonempty("folder-mode", &options.files.folder_mode, "MODE", "The same for folders, such as 755.");
+  flags.text("owner", &options.files.owner, "UID:GID",
+             "The files' owner, or keep. Defaults to that of the volume's own folder.");
+  flags.text("file-mode", &options.files.file_mode, "MODE",
+             "The files' mode, such as 644. By default they keep theirs.");
+  flags.text("folder-mode", &options.files.folder_mode, "MODE", "The same for folders, such as 755.");
   flags.list("node", &nodes, "INSTANCE", "Take this node's copy, if the volume has several.");
   add_consent_flags(flags, options.consent);
   command.add_wait_flags(kDataJobTimeout);

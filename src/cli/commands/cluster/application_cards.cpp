@@ -102,7 +102,8 @@ std::string application_cards(const AppsReport& report, const cluster::Verdict& 
         card_row("Image", {images.begin(), images.end()}) + card_row("Tasks", task_lines(report, app)) +
         card_row("Memory", memory_lines(report, app)) + card_row("Last deploy", deploy_lines(report, app, now)) +
         card_row("Last backup", backup_lines(report, app, now));
-    const std::string state = is_unknown ? "last seen " + app.state : app.maintenance ? "in maintenance" : app.state;
+    const std::string reported = to_string(app.state);
+    const std::string state = is_unknown ? "last seen " + reported : app.maintenance ? "in maintenance" : reported;
     cards.emplace(
         is_well ? static_cast<int>(Level::kNotice) + 1 : static_cast<int>(worst->level),
         fmt::format(

@@ -71,7 +71,7 @@ int restore_database_command(Context& context, const Arguments& arguments) {
       "Takes a whole RDS server back to a point in time. RDS creates a new server, which takes the name of the "
       "present one, and is then adopted. The present server stays until you delete it. After an interruption, run "
       "the same command again.");
-  flags.nonempty("time", &chosen.time, "TIME", "Such as 2026-12-24T03:00:00Z. Defaults to the latest restorable time.");
+  flags.text("time", &chosen.time, "TIME", "Such as 2026-12-24T03:00:00Z. Defaults to the latest restorable time.");
   flags.boolean("auto-approve", &chosen.is_approved, "Don't ask for confirmation.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;

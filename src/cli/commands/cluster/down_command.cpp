@@ -62,6 +62,7 @@ class Down {
       keeps_backups_ = *keeps_backups;
       if (keeps_backups_) shown.leave_out(cluster::kBackupsStack);
       if (!flags_.json) context_.show(cluster::check_states_are_shared(access_, shown.selected(), Severity::kWarning));
+      if (!shown.lock_before_plan(lock_, running_command())) return 1;
       shown.plan("OperationTypeApply");
       int code = shown.show_plans(listing);
       const bool has_changes = code == 0 && shown.has_changes();
@@ -131,7 +132,8 @@ class Down {
         "versions, and the applications' images and logs."};
     if (!protections.empty() && !force_ && !access_.reporter.confirm(question).ok()) return reject(shown, protections);
     std::ranges::move(shared, std::back_inserter(protections));
-    return (!lock_ || shown.check(lock_->renew())) && context_.check(cluster::remove_stored_copies(access_, copies));
+    return (!lock_ || shown.check(flags_.auto_approve ? lock_->renew() : lock_->renew_now())) &&
+           context_.check(cluster::remove_stored_copies(access_, copies));
   }
 
   static std::set<std::string> destroyed_by(const ClusterRun& run) {

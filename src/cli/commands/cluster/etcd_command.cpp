@@ -148,11 +148,12 @@ int backup_subcommand(Context& context, const Arguments& arguments) {
   Flags flags("etcd backup [options]", "Takes a snapshot now and prints its location.");
   flags.boolean("json", &json, "Print the result as JSON.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  return run_change(context, json, [&](cluster::Directory& directory) -> Status<> {
+  return run_change(context, json, [&](cluster::Directory& directory) -> Result<int> {
     TRY(open_etcd(directory));
-    const std::string url = TRY(cluster::take_snapshot(directory.cluster(), directory.reporter));
-    json ? context.print_json({{"snapshot", url}}) : context.print(url + "\n");
-    return {};
+    const Result<std::string> url = cluster::take_snapshot(directory.cluster(), directory.reporter);
+    if (!url.ok()) return request_exit_code(context, Failure{url.error()});
+    json ? context.print_json({{"snapshot", *url}}) : context.print(*url + "\n");
+    return 0;
   });
 }
 

@@ -70,11 +70,11 @@ bool is_on_free_plan(const cluster::Host& host, aws::Backend& backend) {
 }  // namespace
 
 void NewSite::add_to(Flags& flags) {
-  flags.nonempty("domain", &domain_, "DOMAIN",
-                 "Serve applications over HTTPS at the names directly below this one, or none.");
-  flags.nonempty("dns-zone", &dns_, "ZONE",
-                 "Where the domain's records go: new, external, or an existing zone. By default the account's zones "
-                 "decide.");
+  flags.text("domain", &domain_, "DOMAIN",
+             "Serve applications over HTTPS at the names directly below this one, or none.");
+  flags.text("dns-zone", &dns_, "ZONE",
+             "Where the domain's records go: new, external, or an existing zone. By default the account's zones "
+             "decide.");
   flags.list("app", &apps_, "NAME",
              "List this application, so that it has a repository for its builds. Can be repeated.");
   flags.boolean("database", &database_, "Give each of these applications a PostgreSQL database.");

@@ -7,7 +7,10 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/account/operator_policy.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/names/domains.h"
+#include "cluster/names/zone_records.h"
+#include "cluster/state_values.h"
 #include "stacks/state_places.h"
 
 namespace terrace::cli {
@@ -16,7 +19,21 @@ namespace {
 
 using cluster::OrderedJson;
 
-cluster::PolicyNames names_of(const cluster::Directory& directory, std::vector<std::string> more) {
+// A domain that has left the values keeps its records until an apply deletes them.
+void add_applied_domains(cluster::Directory& directory, std::vector<std::string>& domains) {
+  for (const std::string& stack : directory.stacks().order()) {
+    if (!cluster::is_platform_stack(stack)) continue;
+    const state::State applied = directory.root_state(stack).read().value_or(state::State());
+    for (const auto& [address, record] : cluster::objects_of_type(applied, "aws_route53_record")) {
+      std::string name = cluster::plain_name(text_at(record, "fqdn"));
+      if (name.starts_with('*') || name.starts_with('_')) name.erase(0, name.find('.') + 1);
+      const auto covers = [&](const std::string& domain) { return name == domain || cluster::is_below(name, domain); };
+      if (!name.empty() && std::ranges::none_of(domains, covers)) domains.push_back(name);
+    }
+  }
+}
+
+cluster::PolicyNames names_of(cluster::Directory& directory, std::vector<std::string> more) {
   const cluster::Values& values = directory.values();
   const aws::Partitions partitions;
   const aws::Partition& partition = partitions.of_region(values.region);
@@ -25,6 +42,7 @@ cluster::PolicyNames names_of(const cluster::Directory& directory, std::vector<s
   for (const cluster::PublicDomain& domain : cluster::public_domains(values)) names.domains.push_back(domain.name);
   if (const std::string domain = values.text("internal_domain"); !domain.empty()) names.domains.push_back(domain);
   names.state_bucket = stacks::written_place(directory.files).bucket;
+  if (names.state_bucket.empty()) add_applied_domains(directory, names.domains);
   names.more = std::move(more);
   return names;
 }
@@ -52,7 +70,7 @@ int permissions_command(Context& context, const Arguments& arguments) {
   std::vector<std::string> more;
   Flags flags("permissions [options] [STACK...|all]",
               "Prints the minimal IAM policy to plan, apply and destroy stacks and their dependencies, and to run all "
-              "commands on the cluster. It reads only the configurations and needs no credentials.");
+              "commands on the cluster. It reads only the configurations and local states, and needs no credentials.");
   flags.boolean("json", &json, "Has no effect: the policy is always JSON.");
   flags.list("name", &more, "NAME",
              "Also allow the resources of this name, which may end with *. Can be repeated. Without it, the resources "

@@ -65,8 +65,9 @@ int updates_hold_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments)) return *code;
   if (why.size() > kMaxHoldReasonBytes)
     return context.fail("Invalid value for -why", fmt::format("The limit is {} bytes.", kMaxHoldReasonBytes));
-  return run_query(context, json,
-                   [&](cluster::Directory& directory) { return cluster::hold_updates(directory, why, timeout); });
+  return run_query(context, json, [&](cluster::Directory& directory) -> Result<int> {
+    return request_exit_code(context, cluster::hold_updates(directory, why, timeout));
+  });
 }
 
 int updates_resume_command(Context& context, const Arguments& arguments) {
@@ -77,8 +78,9 @@ int updates_resume_command(Context& context, const Arguments& arguments) {
               "repair or replace it first.");
   add_request_flags(flags, &json, &timeout);
   if (auto code = context.parse(flags, arguments)) return *code;
-  return run_query(context, json,
-                   [&](cluster::Directory& directory) { return cluster::resume_updates(directory, timeout); });
+  return run_query(context, json, [&](cluster::Directory& directory) -> Result<int> {
+    return request_exit_code(context, cluster::resume_updates(directory, timeout));
+  });
 }
 
 constexpr Command kUpdatesSubcommands[] = {

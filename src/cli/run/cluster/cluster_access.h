@@ -32,4 +32,11 @@ int run_change(Context& context, bool json, Operation operation) {
   return run_query(context, json, std::move(operation));
 }
 
+// Prints the error of a request to a leader. Returns 2 if the request may still run, otherwise 1.
+inline int request_exit_code(const Context& context, const Status<>& done) {
+  if (done.ok()) return 0;
+  context.fail(done.error());
+  return done.error().code == Error::kTimeout ? 2 : 1;
+}
+
 }  // namespace terrace::cli

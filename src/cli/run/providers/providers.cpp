@@ -3,7 +3,9 @@
 #include "base/processes.h"
 #include "cli/activity.h"
 #include "cli/run/providers/stand_ins.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/run/stack_files.h"
+#include "cluster/values.h"
 #include "plan/uses.h"
 #include "plugins/external.h"
 #include "plugins/host.h"
@@ -16,6 +18,16 @@
 #include "state/version.h"
 
 namespace terrace::cli {
+
+namespace {
+
+bool has_platform_stack(FileSystem& files, const std::string& directory) {
+  const std::string path = clean_path(join_path(working_directory(), directory));
+  return cluster::is_platform_stack(path.substr(path.rfind('/') + 1)) &&
+         files.exists(join_path(path, std::string("../../") + cluster::kValuesFile));
+}
+
+}  // namespace
 
 struct Providers::Impl {
   Impl(Context& the_context, providers::SiblingOutputs* the_siblings, AwsAccess* given, FileSystem* the_inputs)
@@ -104,8 +116,9 @@ schema::ProviderRegistry& Providers::registry(const std::string& directory) {
   if (found != impl_->registries.end()) return found->second;
   providers::Registry& registry = impl_->registries[directory];
   Impl* impl = impl_.get();
-  registry.add(std::string(aws::kAwsSource),
-               [impl, directory] { return aws::make_aws_provider(impl->aws.pool, directory); });
+  registry.add(std::string(aws::kAwsSource), [impl, directory] {
+    return aws::make_aws_provider(impl->aws.pool, directory, has_platform_stack(impl->context.files, directory));
+  });
   registry.add(std::string(providers::kLocalSource), [impl, directory] {
     return providers::make_local_provider(impl->context.files, impl->processes, directory);
   });

@@ -157,9 +157,13 @@ bool ClusterRun::check_all(const Result<Diagnostics>& outcome) {
 }
 
 bool ClusterRun::lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command) {
-  if (!flags_.lock || !access_.was_created("s3")) return true;
+  if (lock || !flags_.lock || !access_.was_created("s3")) return true;
   return check(access_.connect()) &&
          check(lock.emplace(access_.cluster(), access_.reporter).acquire(command, flags_.lock_timeout));
+}
+
+bool ClusterRun::lock_before_plan(std::optional<cluster::ClusterLock>& lock, const std::string& command) {
+  return flags_.lock_timeout == Duration{0} || lock_cluster(lock, command);
 }
 
 bool ClusterRun::makes_nothing_twice() {
@@ -168,7 +172,7 @@ bool ClusterRun::makes_nothing_twice() {
 
 int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& lock) {
   if (has_changes() && !is_approved_ && !approved()) return 1;
-  if (lock && !check(lock->renew())) return 1;
+  if (lock && !check(flags_.auto_approve ? lock->renew() : lock->renew_now())) return 1;
   if (!losses_.smaller.empty() &&
       !check(cluster::shrink_groups(access_.cluster(), access_.reporter, lock ? &*lock : nullptr, losses_,
                                     flags_.allows_data_loss())))

@@ -73,6 +73,8 @@ class ClusterRun final : public cluster::StacksRun {
   // These are for plans with changes, and return false after an error was shown.
   // Takes the cluster's lock for `command`, unless -lock=false. apply() releases it.
   bool lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command);
+  // The same, if the run would wait for the lock. It must not hold the states' locks then: the other run may need them.
+  bool lock_before_plan(std::optional<cluster::ClusterLock>& lock, const std::string& command);
   // Refuses to make what AWS has already and no state knows: a state is an old copy, then.
   bool makes_nothing_twice();
   // Refuses plans that delete protected or shared objects. approved() does so too.

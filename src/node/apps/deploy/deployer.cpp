@@ -66,30 +66,34 @@ void Deployer::add_to(AppsReport& report) const {
   }
 }
 
-// Returns an alarm of the application's services that has fired since the rollout began, or an empty string.
-Task<std::string> Deployer::firing_alarm(std::string app) {
+// Returns an alarm of the application's services that has fired since the rollout began, or an empty string if all
+// were seen to be quiet.
+Task<Result<std::string>> Deployer::firing_alarm(std::string app) {
   const AppRecord* record = observed_.record(app);
   if (record == nullptr || record->phase != AppPhase::kDeploying) co_return std::string();
-  nlohmann::json names = nlohmann::json::array();
+  std::set<std::string> unseen;
   for (const ServiceView& each : observed_.services(app)) {
-    if (!each.alarm.empty()) names.push_back(each.alarm);
+    if (!each.alarm.empty()) unseen.insert(each.alarm);
   }
-  if (names.empty()) co_return std::string();
+  if (unseen.empty()) co_return std::string();
   const Duration since = std::chrono::seconds(record->since);
-  nlohmann::json params{{"AlarmNames", std::move(names)}, {"StateValue", "ALARM"}};
+  nlohmann::json params{{"AlarmNames", unseen}};
   params["AlarmTypes"] = nlohmann::json::array({"MetricAlarm", "CompositeAlarm"});
   const aws::ApiResult response = co_await client_.call_all("cloudwatch", "DescribeAlarms", std::move(params));
   if (!response.ok()) {
-    warnings_.warn("alarms", aws::to_error(response.error()).message);
-    co_return std::string();
+    const std::string cause = aws::to_error(response.error()).message;
+    warnings_.warn("alarms", cause);
+    co_return Failure{Error(fmt::format("the alarm {} can't be read: {}", *unseen.begin(), cause))};
   }
   warnings_.reset("alarms");
   for (const char* kind : {"MetricAlarms", "CompositeAlarms"}) {
     for (const nlohmann::json& each : list_at(*response, kind)) {
-      const std::optional<Duration> changed = aws::parse_timestamp(text_at(each, "StateUpdatedTimestamp"));
-      if (changed && *changed >= since) co_return text_at(each, "AlarmName");
+      const Duration changed = aws::parse_timestamp(text_at(each, "StateUpdatedTimestamp")).value_or(since);
+      if (text_at(each, "StateValue") == "ALARM" && changed >= since) co_return text_at(each, "AlarmName");
+      unseen.erase(text_at(each, "AlarmName"));
     }
   }
+  if (!unseen.empty()) co_return Failure{Error("CloudWatch has no alarm " + *unseen.begin())};
   co_return std::string();
 }
 
@@ -134,7 +138,9 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
       const SecretVersions* versions = desired_.secret_versions(app);
       view.secrets = versions == nullptr ? record->secrets : *versions;
     }
-    view.alarm = co_await firing_alarm(app);
+    const Result<std::string> alarm = co_await firing_alarm(app);
+    if (alarm.ok()) view.alarm = *alarm;
+    if (!alarm.ok()) view.unread_alarm = alarm.error().message;
     AppStep step = next_step(view);
     // Before the record, so that a command that has seen the success also finds the mark.
     std::string good = step.next.good.version;

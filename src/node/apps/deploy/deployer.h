@@ -41,7 +41,7 @@ class Deployer {
   void add_to(AppsReport& report) const;
 
  private:
-  Task<std::string> firing_alarm(std::string app);
+  Task<Result<std::string>> firing_alarm(std::string app);
   Task<Status<>> start(std::string app, AppStep step);
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);

@@ -159,6 +159,8 @@ AppStep watch(const AppView& view) {
     next.stage = AppStage::kMigrations;
     return {AppMove::kWriteRecord, std::move(next)};
   }
+  if (!is_watched && !view.unread_alarm.empty())
+    return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, view.unread_alarm, view.now);
   return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
 }
 

@@ -20,6 +20,7 @@ struct AppView {
   std::vector<ServiceView> services;
   SecretVersions secrets;         // current versions of the record's secrets, without deleted ones
   std::string alarm;              // a service's alarm that is firing; may be empty
+  std::string unread_alarm;       // why an alarm was not seen; may be empty
   std::string error;              // why the last attempt to deploy must be repeated; may be empty
   const RunBook* runs = nullptr;  // null until it is loaded
   std::string name;

@@ -93,7 +93,7 @@ void LoginUpdater::add_to(AppsReport& report) const {
     if (app == report.applications.end()) continue;
     const auto view = std::ranges::find(app->services, service->name, &ServiceView::name);
     if (view == app->services.end()) continue;
-    if (app->state != to_string(AppPhase::kFailed)) app->state = "degraded";
+    if (app->state != AppState::kFailed) app->state = AppState::kDegraded;
     if (view->why.empty())
       view->why = "its token for ECR was not renewed" + (token_.ok() ? "" : ": " + token_.error().message);
   }

@@ -14,10 +14,21 @@ constexpr size_t kRunsShown = 5;  // of each service and kind
 constexpr Duration kSlowestCrashLoop = std::chrono::minutes(30);
 constexpr Duration kShortestCrashWarning = std::chrono::minutes(2);
 
-std::string state_of(const AppReport& report, AppPhase phase) {
-  if (phase == AppPhase::kRollingBack) return to_string(AppPhase::kDeploying);
-  if (phase == AppPhase::kRunning && report.running() < report.desired()) return "degraded";
-  return to_string(phase);
+AppState state_of(const AppReport& report, AppPhase phase) {
+  switch (phase) {
+    case AppPhase::kDeploying:
+    case AppPhase::kRollingBack:
+      return AppState::kDeploying;
+    case AppPhase::kRunning:
+      return report.running() < report.desired() ? AppState::kDegraded : AppState::kRunning;
+    case AppPhase::kRolledBack:
+      return AppState::kRolledBack;
+    case AppPhase::kFailed:
+      return AppState::kFailed;
+    case AppPhase::kRemoving:
+      return AppState::kRemoving;
+  }
+  return AppState::kUnknown;
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <tuple>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "aws/timestamp.h"
+#include "base/text.h"
 #include "node/apps/tasks/logs.h"
 
 namespace terrace::node {
@@ -57,6 +59,17 @@ Task<LogResponse> read_swarm_logs(DockerEngine& docker, LogQuery query, std::set
     add_followed_lines(query, output, response.lines);
   }
   co_return response;
+}
+
+bool blames_only_former_nodes(const std::string& error, const std::vector<SwarmNode>& nodes) {
+  constexpr std::string_view kIntroduction = "for the following reasons: ";
+  static const RE2 kReason(R"(\s*node (\w+) is not available)");
+  const size_t at = error.find(kIntroduction);
+  if (at == std::string::npos || nodes.empty()) return false;
+  return std::ranges::all_of(split(error.substr(at + kIntroduction.size()), ','), [&](const std::string& reason) {
+    std::string id;
+    return RE2::FullMatch(reason, kReason, &id) && std::ranges::count(nodes, id, &SwarmNode::id) == 0;
+  });
 }
 
 }  // namespace terrace::node

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "node/docker/swarm_node.h"
 #include "node/swarm/docker_engine.h"
 #include "records/logs.h"
 
@@ -25,5 +26,9 @@ struct LogQuery {
 // Docker can call a ready node "not available" for good, and still deliver its lines to a reader who follows. If that
 // is one of `ready_nodes`, this follows for two seconds. Docker's error stays, because lines may still be missing.
 Task<LogResponse> read_swarm_logs(DockerEngine& docker, LogQuery query, std::set<std::string> ready_nodes);
+
+// Docker keeps old tasks of nodes that have left the swarm, and reports their logs as missing. Returns whether `error`
+// has no other reason.
+bool blames_only_former_nodes(const std::string& error, const std::vector<SwarmNode>& nodes);
 
 }  // namespace terrace::node

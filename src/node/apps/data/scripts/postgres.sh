@@ -85,16 +85,21 @@ warn_of_limits() {
   warn "After a restore, the application's tables must be added to these publications again" /tmp/found
 }
 
+# require_bypass FILE: the file lists tables that force row security on their owner. The application's sessions act as
+# its role, so a right of the login does not reach them.
+require_bypass() {
+  [ "$(query 'SELECT rolbypassrls FROM pg_roles WHERE rolname = SESSION_USER')" = t ] ||
+    fail "row security hides rows of $(some_of "$1") from backups. As the administrator, run" \
+      "ALTER ROLE ${PGUSER%_?}_a BYPASSRLS; ALTER ROLE ${PGUSER%_?}_b BYPASSRLS"
+}
+
 dump() {
   trap 'rm -f database.part' EXIT
   rm -f database.dump
   set --
   query "SELECT oid::regclass FROM pg_class WHERE relowner IN (TABLE me) AND row_security_active(oid)" >/tmp/hidden
   if [ -s /tmp/hidden ]; then
-    # The application's sessions act as its role, so a right of the login does not reach them.
-    [ "$(query 'SELECT rolbypassrls FROM pg_roles WHERE rolname = SESSION_USER')" = t ] ||
-      fail "as the administrator, run ALTER ROLE ... BYPASSRLS for ${PGUSER%_?}_a and ${PGUSER%_?}_b." \
-        "Row security hides rows of $(some_of /tmp/hidden)"
+    require_bypass /tmp/hidden
     set -- --role="$PGUSER"
   fi
   query "SELECT name FROM foreign_tables WHERE NOT is_readable" >/tmp/unreadable
@@ -228,6 +233,19 @@ try_extensions() {
   extensions | sed 's/"/""/g; s/.*/BEGIN; CREATE EXTENSION IF NOT EXISTS "&" CASCADE; ROLLBACK;/' | sql
 }
 
+check_row_security() {
+  if [ -n "$script" ]; then cat "$script"; else pg_restore --schema-only --file=- "$archive"; fi |
+    sed -n '/^COPY .* FROM stdin;$/,/^\\\.$/d; /^ALTER TABLE /p; /^CREATE POLICY /p' >/tmp/statements
+  sed -n 's/^ALTER TABLE \(ONLY \)*\(.*\) FORCE ROW LEVEL SECURITY;$/\2/p' /tmp/statements >/tmp/hidden
+  [ ! -s /tmp/hidden ] || require_bypass /tmp/hidden
+  sed -En 's/( (USING|WITH CHECK) \(.*|;$)//; s/^CREATE POLICY .* TO //p' /tmp/statements | sed 's/, /\n/g' |
+    sort -u | while IFS= read -r role; do
+    echo "SELECT :'role' WHERE to_regrole(:'role') IS NULL" | sql --set=role="$role"
+  done >/tmp/found
+  [ ! -s /tmp/found ] ||
+    fail "the administrator must first create these roles, which the dump's policies name: $(some_of /tmp/found)"
+}
+
 # Finds what it can before the application is stopped.
 connect() {
   refuse_dependents
@@ -237,6 +255,7 @@ connect() {
   choose_entries
   [ -n "$script" ] || grep -q '^[0-9; ]* TABLE ' /tmp/objects ||
     fail "the dump creates no table. Make it without --data-only and --section"
+  check_row_security
   try_extensions
 }
 

@@ -18,7 +18,7 @@ save() {
   tag=$1 folder=$2
   shift 2
   "$@" restic backup --tag "$tag" --host "$NODE" --force=$reread --exclude "$(realpath "$folder")/*/$stage" \
-    "$folder" >/tmp/saved 2>&1 &
+    --exclude /database/import "$folder" >/tmp/saved 2>&1 &
   saving=$!
   wait $saving # so that a trap runs at once
 }
@@ -259,7 +259,7 @@ case $1 in
     trap discard EXIT
     [ -s /database/database.dump ] || fail "the dump is gone"
     first_save "$TAG" /database
-    result /database
+    result /database/database.dump
     ;;
   copy-out)
     if [ -z "$SINCE" ]; then

@@ -1,0 +1,68 @@
+#include "cluster/run/upgrade_duties.h"
+
+#include <algorithm>
+#include "cluster/directory/values_file.h"
+#include "stacks/state_places.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// Early releases recorded no version, so their files tell them apart.
+bool mentions(const PlatformText& files, const std::string& folder, const std::string& word) {
+  return std::ranges::any_of(files, [&](const auto& each) {
+    return each.first.starts_with(folder) && each.second.find(word) != std::string::npos;
+  });
+}
+
+}  // namespace
+
+bool has_unstated_wide_roles(const PlatformText& before, const std::string& values) {
+  return mentions(before, "stacks/applications/", "StringLikeIfExists = { \"s3:prefix\"") &&
+         written_value(values, "applications").value_or("").find("github") != std::string::npos &&
+         !written_value(values, "wide_deploy_roles");
+}
+
+std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& before, const std::string& values) {
+  const auto is_set = [&](const char* name) {
+    const std::string value = written_value(values, name).value_or("null");
+    return value != "null" && value != "false" && value != "{}";
+  };
+  const bool is_0_1 = !mentions(before, "stacks/backups/", "resource");
+  const bool is_before_0_3 = !mentions(before, "cluster/", "optional_stacks");
+  const bool is_before_9173c602 = !mentions(before, "stacks/applications/", "resource");
+  const bool has_containers = is_set("container_network");
+  const bool is_shared = !stacks::written_place(files).bucket.empty();
+  const std::pair<bool, const char*> duties[] = {
+      {is_before_0_3, "Attach the policies of \"terrace permissions\" again."},
+      {is_before_0_3 && is_set("protect_data"),
+       "With -auto-approve, more commands need -allow-data-loss to delete data. Check your scripts."},
+      {is_before_0_3 && has_containers,
+       "Compose's name: now names a new application, and a service with build: and a local image is built. The next "
+       "deploy restarts a service with a container_name. Run \"terrace apps deploy -dry-run\" for each project."},
+      {is_0_1, "Upgrade all operators: 0.1.0 ignores the lock that allows one change at a time."},
+      {is_0_1 && has_containers,
+       "After the roll, deploy each application with a volume again. \"terrace apps secret set\" now waits for its "
+       "deploy."},
+      {is_0_1 && is_set("os_version"),
+       "os_version now turns off the updates of running nodes, including security fixes. Remove it from "
+       "cluster.tfvars, unless you want that."},
+      {is_0_1 && is_shared && (files.exists("stacks/elb-ci") || files.exists("stacks/elb-dockerhub")),
+       "Older versions of the states of elb-ci and elb-dockerhub have the site's private key. If you use those stacks, "
+       "run \"terrace certs renew -new-key site\"."},
+      {is_0_1, "AWS_CA_BUNDLE now applies only to AWS. If you need it for other servers, set SSL_CERT_FILE."},
+      {has_unstated_wide_roles(before, values),
+       "The deploy roles keep their right to list two buckets, which CI jobs with 0.1.0 need. After you have upgraded "
+       "those, remove wide_deploy_roles from cluster.tfvars."},
+      {is_before_9173c602, "\"terrace up\" now waits until the cluster is healthy. Check your scripts."},
+      {is_before_9173c602 && has_containers,
+       "compose.override.yaml is now deployed. Run \"terrace apps check\" for each project."},
+  };
+  std::vector<std::string> notes;
+  for (const auto& [applies, note] : duties) {
+    if (applies) notes.emplace_back(note);
+  }
+  return notes;
+}
+
+}  // namespace terrace::cluster
