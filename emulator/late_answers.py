@@ -351,7 +351,7 @@ class LateAnswers:
         return missed
 
     def hides_tags(self, call: Call) -> bool:
-        """Returns whether IAM does not see the tags of a young EC2 object yet. It does at the object's second change."""
+        """Returns whether IAM does not see a young EC2 object's tags yet. It does at the second change."""
         if call.service != "ec2" or call.operation.startswith("Describe") or REMOVAL.match(call.operation):
             return False
         named = {text for _, text in texts(call.asked)}

@@ -71,7 +71,7 @@ class Strict:
             strict_policies.check(call, request)
             if self.late.enabled and strict_policies.identity(call, request) and self.late.hides_tags(call):
                 is_late = True
-                raise strict_models.Rejected("UnauthorizedOperation", "You are not authorized to perform this operation.")
+                raise strict_models.Rejected("UnauthorizedOperation", "You are not authorized to do this.")
             strict_models.check(call)
             trust_policies.check(call, request)
             strict_rules.check(call)

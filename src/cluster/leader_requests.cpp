@@ -1,6 +1,5 @@
 #include "cluster/leader_requests.h"
 
-#include <algorithm>
 #include "cluster/wake_nodes.h"
 
 namespace terrace::cluster {
@@ -33,11 +32,10 @@ void notify_swarm_leader(const Cluster& cluster, Reporter& reporter) {
 Status<> send_request(const Cluster& cluster, Reporter& reporter, Leader leader,
                       const std::function<Status<>()>& write) {
   const bool is_for_swarm = leader == Leader::kSwarm;
-  if (const Status<> written = write(); !written.ok())
-    return Failure{with_doubt(written.error(), std::string("The request may be stored, and would then run. Check that "
-                                                           "with \"terrace ") +
-                                                   (is_for_swarm ? "apps" : "status") +
-                                                   "\" before you send it again.")};
+  const char* doubt = is_for_swarm ? "The request may be stored, and would then run within an hour. \"terrace apps\" "
+                                     "shows a deploy that waits. The same deploy, backup or restore is safe to repeat."
+                                   : "The request may be stored, and would then run. The command is safe to repeat.";
+  if (const Status<> written = write(); !written.ok()) return Failure{with_doubt(written.error(), doubt)};
   if (is_for_swarm) {
     notify_swarm_leader(cluster, reporter);
   } else {

@@ -33,7 +33,7 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n'
 psql "$DATABASE_URL" -Atc 'TABLE products'
 cat /uploads/logo
 """
-# `up` waits for the nodes as it does on AWS. The build runs on the etcd node's Docker, which reaches the lab's registry.
+# `up` waits for the nodes as it does on AWS. The build runs on the etcd node's Docker, which reaches the registry.
 PRELUDE = """export TF_CLI_ARGS_up=-wait {keys}
 terrace() {{
   for socket in {lab}/nodes/*/disk/run/docker.sock; do

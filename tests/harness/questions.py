@@ -8,7 +8,7 @@ import world
 
 
 def answer(terrace: world.Terrace, line: str, meanwhile: Callable[[], object]) -> tuple[int, bool]:
-    """Runs a command, and agrees to its first question after `meanwhile`. Returns the exit code, and whether it asked."""
+    """Runs a command, and agrees to its first question after `meanwhile`. Returns its code, and whether it asked."""
     with subprocess.Popen(
         [terrace.program, *line.split()],
         cwd=terrace.directory,

@@ -61,11 +61,18 @@ resource "aws_acm_certificate" "this" {
   }
 }
 
-# What a validation record depends on. Its name and value stay the same in a new certificate, but a plan can't know that.
-resource "terraform_data" "validated" {
-  for_each = local.validated
+# A domain's validation record is the same for each new certificate. A plan can't know that, and would replace it.
+resource "terraform_data" "validation" {
+  for_each = toset(values(local.validated))
 
-  input = each.value
+  input = {
+    name  = local.validations[each.key].resource_record_name
+    value = local.validations[each.key].resource_record_value
+  }
+
+  lifecycle {
+    ignore_changes = [input]
+  }
 }
 
 # ACM renews the certificate for as long as these records exist.
@@ -73,18 +80,13 @@ resource "aws_route53_record" "validation" {
   for_each = local.validated
 
   zone_id = local.zone_ids[each.value]
-  name    = local.validations[each.value].resource_record_name
+  name    = terraform_data.validation[each.value].input.name
   type    = "CNAME"
   ttl     = 300
-  records = [local.validations[each.value].resource_record_value]
+  records = [terraform_data.validation[each.value].input.value]
 
   # Another certificate for the domain has the same record.
   allow_overwrite = contains(local.in_own_zone, each.value) ? null : true
-
-  lifecycle {
-    ignore_changes       = [name, records]
-    replace_triggered_by = [terraform_data.validated[each.key]]
-  }
 }
 
 moved {

@@ -243,6 +243,29 @@ void report_last_failure(Apps& apps, const AppReport& app) {
                 });
 }
 
+Status<> warn_of_waiting_requests(const Apps& apps, const AppsReport& report, const std::string& app) {
+  Result<std::vector<std::string>> keys = std::vector{kDesiredApp.of(app).key};
+  if (app.empty()) keys = apps.run("Listing the requests", apps.store().list_keys(kDesiredApp.prefix()));
+  if (!keys.ok() && keys.error().code == Error::kDenied) return {};  // a deploy role sees only its own
+  if (!keys.ok()) return Failure{keys.error()};
+  for (const std::string& key : *keys) {
+    const std::optional<std::vector<std::string>> names = kDesiredApp.names_in(key);
+    if (!names) continue;
+    const std::string& name = names->front();
+    const Result<Stored<DesiredApp>> stored =
+        apps.run("Reading the desired state of " + name, kDesiredApp.of(name).read(apps.store(), IfDamaged::kNoValue));
+    if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
+    if (!stored.ok() || !stored->value) continue;
+    const DesiredApp& desired = *stored->value;
+    const AppReport* reported = find_app(report, name);
+    if (reported == nullptr ? desired.is_removed : reported->request == desired.request) continue;
+    apps.reporter.caution(one_line(fmt::format("A request for {} waits for the swarm leader: {}, from {} at {}.", name,
+                                               desired.is_removed ? "its removal" : "version " + desired.version,
+                                               desired.who, desired.time)));
+  }
+  return {};
+}
+
 std::vector<std::string> overrides_of(const AppReport& app) {
   std::vector<std::string> sentences;
   for (const auto& [service, count] : app.scales) {

@@ -62,6 +62,21 @@ Status<> refuse_second_zones(Directory& directory, const Plans& plans, Diagnosti
   return {};
 }
 
+// Returns whether `found` already points where `record` would.
+bool has_planned_value(const ZoneRecord& found, const lang::Value& record) {
+  std::set<std::string> planned, present;
+  for (const char* attribute : {"records", "alias"}) {
+    const lang::Value& list = record.attribute(attribute);
+    if (!list.has_content()) continue;
+    for (const lang::Value& each : list.elements()) {
+      if (!each.has_content()) return false;
+      planned.insert(plain_name(each.type() == lang::Type::string() ? each.as_string() : lang::text_of(each, "name")));
+    }
+  }
+  for (const std::string& each : found.targets) present.insert(plain_name(each));
+  return !planned.empty() && planned == present;
+}
+
 void review_record(const ZoneRecords& zone, const lang::Value& record, Diagnostics& diagnostics) {
   const std::string name = plain_name(lang::text_of(record, "name")), type = lang::text_of(record, "type");
   if (const ZoneRecord* delegation = find_delegation(zone, name);
@@ -75,8 +90,11 @@ void review_record(const ZoneRecords& zone, const lang::Value& record, Diagnosti
   }
   std::string same, conflicting, ipv6, hidden;
   for (const ZoneRecord& each : zone) {
-    if (type == "NS" && is_below(each.name, name)) hidden += each.line();
-    if (each.name != name) continue;
+    // The delegated zone gets a validation record of its own.
+    const bool is_validation =
+        each.type == "CNAME" && joined(each.targets).find("acm-validations") != std::string::npos;
+    if (type == "NS" && is_below(each.name, name) && !is_validation) hidden += each.line();
+    if (each.name != name || (each.type == type && has_planned_value(each, record))) continue;
     if (each.type == type && !each.has_routing_policy && lang::truth_of(record, "allow_overwrite")) {
       same += each.line();
     } else if (each.type == type || each.type == "CNAME" || type == "CNAME" || type == "NS") {
@@ -94,7 +112,7 @@ void review_record(const ZoneRecords& zone, const lang::Value& record, Diagnosti
   if (!conflicting.empty())
     diagnostics.error(
         name + " already has a record",
-        fmt::format("The cluster did not create it. Nothing was changed.\n\n{}\n{}", conflicting,
+        fmt::format("Somebody else has created or changed it. Nothing was changed.\n\n{}\n{}", conflicting,
                     type == "A"
                         ? "To leave it alone, set https_records in cluster.tfvars to the names that the cluster "
                           "is to serve. An A record of a name in that list is replaced."
@@ -119,6 +137,28 @@ std::set<std::string> removed_records(const Plans& plans) {
   return removed;
 }
 
+// The old names' records go before a new certificate is requested. That must not wait for records at another provider.
+void refuse_gap_in_names(const Values& values, const Plans& plans, Diagnostics& diagnostics) {
+  const auto is_address = [](const plan::ResourceChange* change) {
+    return removes(*change) && lang::text_of(change->before, "type") == "A";
+  };
+  if (std::ranges::none_of(changes_of_type(plans, "aws_route53_record"), is_address)) return;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_acm_certificate")) {
+    if (!plan::is_replace(change->action) || lang::text_of(change->before, "status") != "ISSUED") continue;
+    const lang::Value& names = change->before.attribute("subject_alternative_names");
+    for (const PublicDomain& domain : public_domains(values)) {
+      const auto covers = [&](const lang::Value& name) { return name.as_string() == "*." + domain.name; };
+      if (domain.zone != kExternalDns || !names.has_content() || std::ranges::any_of(names.elements(), covers))
+        continue;
+      diagnostics.error("The old names would stop resolving before " + domain.name + " has a certificate",
+                        fmt::format("That certificate waits for a record at your DNS provider. Nothing was changed. "
+                                    "Keep the old values, add \"{}\" = \"external\" to more_domains, and apply that "
+                                    "first.",
+                                    domain.name));
+    }
+  }
+}
+
 void warn_of_long_certificate(const Plans& plans, Diagnostics& diagnostics) {
   constexpr size_t kDefaultQuota = 10;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_acm_certificate")) {
@@ -136,6 +176,7 @@ void warn_of_long_certificate(const Plans& plans, Diagnostics& diagnostics) {
 Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
   Diagnostics diagnostics;
   TRY(refuse_second_zones(directory, plans, diagnostics));
+  refuse_gap_in_names(directory.values(), plans, diagnostics);
   warn_of_long_certificate(plans, diagnostics);
   if (public_domains(directory.values()).empty()) return diagnostics;
   std::set<std::string> unshared = {""};  // a zone whose ID is unknown is being created
@@ -199,8 +240,8 @@ Diagnostics deleted_names_warnings(const Plans& plans) {
       continue;
     }
     diagnostics.warning("The record that validates certificates stays in its zone",
-                        fmt::format("ACM renews all of the account's certificates for {} with it. If there are no "
-                                    "others, you can delete it:\n  {} CNAME {}",
+                        fmt::format("ACM renews all of the account's certificates for {} with it. Delete it only "
+                                    "if there is none:\n  {} CNAME {}",
                                     name.substr(name.find('.') + 1), name,
                                     change->before.attribute("records").elements()[0].as_string()));
   }

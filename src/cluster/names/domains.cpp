@@ -89,10 +89,11 @@ Task<std::optional<Finding>> examine_subtree(aws::Backend& backend, PublicDomain
                                   return each.is_own && each.name == delegation->name;
                                 })))
     co_return std::nullopt;
-  co_return Finding{Finding::Level::kError, "domain",
-                    fmt::format("the zone {} has delegated {} to {}", zone->name, delegation->name, delegation->values),
-                    "Nobody would see the cluster's records. Use the zone of those servers, or set dns_zone = "
-                    "\"external\" in cluster.tfvars."};
+  co_return Finding{
+      Finding::Level::kError, "domain",
+      fmt::format("the zone {} has delegated {} to {}", zone->name, delegation->name, joined(delegation->targets)),
+      "Nobody would see the cluster's records. Use the zone of those servers, or set dns_zone = "
+      "\"external\" in cluster.tfvars."};
 }
 
 bool names_amazon(const std::string& record) {

@@ -9,7 +9,7 @@
 namespace terrace::cluster {
 
 std::string ZoneRecord::line() const {
-  return fmt::format("  {} {} {}\n", name, type, values);
+  return fmt::format("  {} {} {}{}\n", name, type, is_alias ? "alias of " : "", joined(targets));
 }
 
 Task<Result<ZoneRecords, aws::ApiError>> list_zone_records(aws::Backend& backend, std::string zone_id) {
@@ -21,9 +21,9 @@ Task<Result<ZoneRecords, aws::ApiError>> list_zone_records(aws::Backend& backend
   for (const nlohmann::json& set : list_at(*listed, "ResourceRecordSets")) {
     std::vector<std::string> values;
     for (const nlohmann::json& each : list_at(set, "ResourceRecords")) values.push_back(text_at(each, "Value"));
-    if (set.contains("AliasTarget")) values.push_back("alias of " + text_at(set["AliasTarget"], "DNSName"));
-    records.push_back(
-        {plain_name(text_at(set, "Name")), text_at(set, "Type"), joined(values), set.contains("SetIdentifier")});
+    if (set.contains("AliasTarget")) values.push_back(text_at(set["AliasTarget"], "DNSName"));
+    records.push_back({plain_name(text_at(set, "Name")), text_at(set, "Type"), values, set.contains("AliasTarget"),
+                       set.contains("SetIdentifier")});
   }
   co_return records;
 }

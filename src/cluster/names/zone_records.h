@@ -10,7 +10,8 @@ namespace terrace::cluster {
 struct ZoneRecord {
   std::string name;  // as plain_name() returns it
   std::string type;
-  std::string values;
+  std::vector<std::string> targets;  // its values, or the name that it is an alias of
+  bool is_alias = false;
   bool has_routing_policy = false;
 
   std::string line() const;

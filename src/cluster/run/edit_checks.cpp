@@ -157,6 +157,12 @@ Diagnostics check_deletions(Directory& directory, const Plans& plans) {
   return zones.ok() ? *zones : plan_unchecked(zones.error());
 }
 
+Diagnostics recheck_zones(Directory& directory, const Plans& plans) {
+  const Result<Diagnostics> names = review_new_names(directory, plans);
+  if (!names.ok()) return plan_unchecked(names.error());
+  return names->has_errors() ? *names : check_deletions(directory, plans);
+}
+
 Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan) {
   Values values = directory.values();
   for (const auto& [name, variable] : plan.variables) values.all[name] = variable.value;

@@ -20,4 +20,7 @@ Diagnostics check_stack_edit(Directory& directory, const std::string& stack, con
 // Returns errors for deletions that AWS would refuse. order_edits() includes them.
 Diagnostics check_deletions(Directory& directory, const Plans& plans);
 
+// Repeats the checks of public zones, which others may have changed while a question was open. Returns only errors.
+Diagnostics recheck_zones(Directory& directory, const Plans& plans);
+
 }  // namespace terrace::cluster

@@ -101,6 +101,18 @@ class Domains(Case):
         ended = questions.answer(self.terrace, "down https", lambda: self.point(zone, "*.example.com.", "A", SITE[2]))
         self.assertEqual((ended, self.records(zone)), ((0, True), taken))
 
+    def test_a_record_whose_update_was_not_saved_is_still_the_clusters(self) -> None:
+        self.zone_with()
+        self.set(dns_zone='"example.com"')
+        self.say("up -auto-approve https")
+        path = self.cluster.directory / "stacks/https/terraform.tfstate"
+        state = json.loads(path.read_text())
+        (record,) = (each for each in state["resources"] if each["name"] == "public")
+        record["instances"][0]["attributes"]["alias"][0]["name"] = "earlier.example.net"
+        path.write_text(json.dumps(state))
+        self.say("up -auto-approve -only https")
+        self.say("plan -detailed-exitcode -only https")
+
     def test_a_delegation_counts_for_its_subtree(self) -> None:
         zone = self.zone_with(("a.b.apps.example.com.", "TXT", '"a"'), ("eu.example.com.", "NS", "ns.example.net"))
         before = self.records(zone)
@@ -120,8 +132,12 @@ class Domains(Case):
         zone = json.loads(self.terrace("output", "-json", "route53", "public_zone_id"))
         self.set(more_domains='{ "eu.example.com" = null }')
         self.assertNotIn('validation["domain"]', self.say("up -auto-approve -only https"))
-        self.point(zone, *MAIL)
         before = self.cluster.states()
+        self.set(domain='"example.org"', dns_zone='"external"', more_domains="{}")
+        self.assertIn("more_domains", self.say("up -auto-approve https", 1))
+        self.set(domain='"example.com"', dns_zone="null", more_domains='{ "eu.example.com" = null }')
+        ended = questions.answer(self.terrace, "down -force all", lambda: self.point(zone, *MAIL))
+        self.assertEqual(ended, (1, True))
         self.assertIn("example.com MX", self.say("down -auto-approve -force all", 1))
         self.assertEqual(self.cluster.states(), before)
 

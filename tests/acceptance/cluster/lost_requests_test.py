@@ -101,6 +101,13 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
                 if not is_cut:
                     break
 
+    def test_a_deploy_that_nobody_was_notified_of_is_shown(self) -> None:
+        self.prepare()
+        self.assertNotIn("waits", self.terrace("apps"))
+        self.terrace("apps", "restart", "-detach", "shop")
+        for words in ["apps"], ["apps", "status", "shop"]:
+            self.assertIn("A request for shop waits", self.terrace(*words))
+
     def test_the_table_has_each_command_that_can_wait(self) -> None:
         pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
         waiting = {name for name, text in pages if re.search(r"^  -detach\s", text, re.M)}

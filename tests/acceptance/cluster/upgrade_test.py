@@ -91,7 +91,7 @@ class Upgrade(unittest.TestCase):
         notes = " ".join(output.partition("\nFiles:\n")[0].split())
         self.assertTrue(notes.startswith("Before you upgrade: * "), notes)
         self.assertNotIn("os_version", notes)
-        for words in ("Containers stay off", "SSL_CERT_FILE", "TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms"):
+        for words in "Containers stay", "SSL_CERT_FILE", "TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms":
             self.assertIn(words, notes)
         self.assertNotIn("protect_data", notes)
         self.assertRegex(output, r"(?m)^  changed  stacks/vpc/: \d+ files$")

@@ -1,5 +1,5 @@
-"""`apps import` and `apps copy` with the real pg_dump, restic and PostgreSQL. The test stands in for the swarm's leader,
-and runs the nodes' scripts. lab/Installed runs the whole job."""
+"""`apps import` and `apps copy` with the real pg_dump, restic and PostgreSQL. The test stands in for the swarm's
+leader, and runs the nodes' scripts. lab/Installed runs the whole job."""
 
 import bz2
 import contextlib

@@ -197,11 +197,29 @@ Task<bool> find_record(Context& c, const Json& attributes, const std::string& fq
   co_return true;
 }
 
+// Returns the values of a record set, in a form that can be compared.
+std::set<std::string> targets_of(const Json& set) {
+  std::set<std::string> targets;
+  for (const Json& each : list_at(set, "ResourceRecords")) targets.insert(lower_without_dot(text_at(each, "Value")));
+  if (set.contains("AliasTarget")) {
+    const std::string name = lower_without_dot(text_at(set["AliasTarget"], "DNSName"));
+    targets.insert(name.starts_with("dualstack.") ? name.substr(name.find('.') + 1) : name);
+  }
+  return targets;
+}
+
 Task<bool> create(Context& c) {
   std::string fqdn;
   bool named = co_await find_name(c, c.planned, fqdn);
   if (!named) co_return false;
   const char* action = flag_at(c.planned, "allow_overwrite") ? "UPSERT" : "CREATE";
+  // After an update that was killed, the record has the new value, but a refresh has dropped it from the state.
+  if (c.backend.shares_public_zones) {
+    Json found;
+    const bool is_read = co_await find_record(c, c.planned, fqdn, found);
+    if (!is_read) co_return false;
+    if (!found.is_null() && targets_of(found) == targets_of(record_set(c.planned, fqdn))) action = "UPSERT";
+  }
   Json changes = Json::array();
   changes.push_back(change(action, record_set(c.planned, fqdn)));
   bool ok = co_await change_records(c, zone_id_of(text_at(c.planned, "zone_id")), std::move(changes), "creating");
@@ -281,17 +299,6 @@ void take(Context& c, const Json& set) {
                                                       {"local_zone_group", or_null(place, "LocalZoneGroup")},
                                                       {"coordinates", coordinates}});
   }
-}
-
-// Returns the values of a record set, in a form that can be compared.
-std::set<std::string> targets_of(const Json& set) {
-  std::set<std::string> targets;
-  for (const Json& each : list_at(set, "ResourceRecords")) targets.insert(lower_without_dot(text_at(each, "Value")));
-  if (set.contains("AliasTarget")) {
-    const std::string name = lower_without_dot(text_at(set["AliasTarget"], "DNSName"));
-    targets.insert(name.starts_with("dualstack.") ? name.substr(name.find('.') + 1) : name);
-  }
-  return targets;
 }
 
 // Returns whether `found` has a new owner: it no longer has the value of `attributes`. Warns of that.

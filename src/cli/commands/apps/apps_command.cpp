@@ -34,6 +34,7 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
   }
   TRY(apps.require_recent(report));
   if (json) return {};
+  TRY(cluster::warn_of_waiting_requests(apps, report, ""));
   if (report.applications.empty())
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
@@ -129,8 +130,9 @@ int status(Context& context, const Arguments& arguments) {
     }
     command.json ? context.print_json(document) : print_status(context, app, versions);
     TRY(apps.require_recent(report));
-    if (!command.json) cluster::report_last_failure(apps, app);
-    return {};
+    if (command.json) return {};
+    cluster::report_last_failure(apps, app);
+    return cluster::warn_of_waiting_requests(apps, report, app.name);
   });
 }
 

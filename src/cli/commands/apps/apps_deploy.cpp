@@ -203,7 +203,9 @@ Result<cluster::ScaleChanges> parse_scales(const Arguments& rest) {
     if (!is_number && value != "file")
       return cluster::refuse(fmt::format("Invalid size \"{}\"", rest[i]),
                              "Write SERVICE=N, such as web=3, or SERVICE=file.");
-    changes[rest[i].substr(0, equals)] = is_number ? std::optional<uint64_t>(count) : std::nullopt;
+    const std::string service = rest[i].substr(0, equals);
+    if (!changes.emplace(service, is_number ? std::optional<uint64_t>(count) : std::nullopt).second)
+      return cluster::refuse(service + " is named twice", "Give each service one size.");
   }
   return changes;
 }

@@ -132,8 +132,7 @@ class Down {
         "versions, and the applications' images and logs."};
     if (!protections.empty() && !force_ && !access_.reporter.confirm(question).ok()) return reject(shown, protections);
     std::ranges::move(shared, std::back_inserter(protections));
-    return (!lock_ || shown.check(flags_.auto_approve ? lock_->renew() : lock_->renew_now())) &&
-           context_.check(cluster::remove_stored_copies(access_, copies));
+    return shown.may_still_apply(lock_) && context_.check(cluster::remove_stored_copies(access_, copies));
   }
 
   static std::set<std::string> destroyed_by(const ClusterRun& run) {

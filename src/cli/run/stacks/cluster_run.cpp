@@ -12,6 +12,7 @@
 #include "cli/views/apply_text.h"
 #include "cluster/directory/wanted_stacks.h"
 #include "cluster/nodes/volume_moves.h"
+#include "cluster/run/edit_checks.h"
 #include "cluster/run/first_run.h"
 #include "cluster/run/state_checks.h"
 
@@ -170,9 +171,14 @@ bool ClusterRun::makes_nothing_twice() {
   return check_all(cluster::check_for_duplicates(access_, plans()));
 }
 
+bool ClusterRun::may_still_apply(std::optional<cluster::ClusterLock>& lock) {
+  if (flags_.auto_approve) return !lock || check(lock->renew());
+  return (!lock || check(lock->renew_now())) && check_all(cluster::recheck_zones(access_, plans()));
+}
+
 int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& lock) {
   if (has_changes() && !is_approved_ && !approved()) return 1;
-  if (lock && !check(flags_.auto_approve ? lock->renew() : lock->renew_now())) return 1;
+  if (!may_still_apply(lock)) return 1;
   if (!losses_.smaller.empty() &&
       !check(cluster::shrink_groups(access_.cluster(), access_.reporter, lock ? &*lock : nullptr, losses_,
                                     flags_.allows_data_loss())))

@@ -75,6 +75,8 @@ class ClusterRun final : public cluster::StacksRun {
   bool lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command);
   // The same, if the run would wait for the lock. It must not hold the states' locks then: the other run may need them.
   bool lock_before_plan(std::optional<cluster::ClusterLock>& lock, const std::string& command);
+  // Checks again what may have changed since the plan, above all while a question was open.
+  bool may_still_apply(std::optional<cluster::ClusterLock>& lock);
   // Refuses to make what AWS has already and no state knows: a state is an old copy, then.
   bool makes_nothing_twice();
   // Refuses plans that delete protected or shared objects. approved() does so too.
