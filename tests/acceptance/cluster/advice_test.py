@@ -79,6 +79,11 @@ class Following(Reports, cluster.AppliedCase):
         self.report()
         self.advice.fixes("ca_missing", "terrace certs create")
         self.cluster.set("domain", '"example.org"')
+        self.assertIsNone(self.advice.problem("certificate", ""), "no stack uses site.pem")
+        user = self.cluster.directory / "stacks/elb-ci/main.tf"
+        user.parent.mkdir()
+        user.write_text('resource "terraform_data" "stand_in" {}\n')
+        self.terrace("up", "-auto-approve", "elb-ci")
         self.advice.fixes("certificate", "terrace certs create")
         self.advice.shell(f"cd certs && {SHORTEN} && terrace up -auto-approve s3")
         self.advice.fixes("certificate", "terrace certs renew site")

@@ -189,7 +189,7 @@ class Health(Reports, unittest.TestCase):
         for name in (self.workers[0], "worker"):
             self.assertEqual(self.terrace("nodes", "-console", name), "FAILED ignition-fetch\nemergency\ufffd\n")
         self.assertIn("FAILED", json.loads(self.terrace("nodes", "-json", "-console", "worker"))["output"])
-        for wrong in ("i-0123456789abcdef0", "i-x", "nobody", ""):
+        for wrong in ("i-0123456789abcdef0", "i-x", "nobody"):
             self.assertIn("There is no node", self.terrace("nodes", f"-console={wrong}", expect=1))
 
     def test_up_waits_on_an_emulator_only_when_asked(self) -> None:

@@ -43,7 +43,8 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
 
     def setUp(self) -> None:
         super().setUp()
-        self.s3 = world.session(self.moto.endpoint)("s3")
+        self.s3, self.ssm = map(world.session(self.moto.endpoint), ("s3", "ssm"))
+        self.wanted: dict = {}
         self.terrace.environment["AWS_MAX_ATTEMPTS"] = "1"
         folder = pathlib.Path(self.terrace.directory)
         (folder / "shop").mkdir()
@@ -60,10 +61,12 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
     def prepare(self) -> str:
         """Stores an application, and a report in which it runs. Returns its version."""
         self.proxy.before = self.proxy.after = None
-        self.put("apps/status", {"time": reports.ago(0), "applications": []})
-        self.assertEqual(self.run_with_input("apps secret set -detach shop key".split()), 0, self.said)
-        self.terrace("apps", "deploy", "-detach", "shop")
-        wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+        self.ssm.put_parameter(Name="/harbor/apps/secrets/shop/key", Value="first", Type="SecureString", Overwrite=True)
+        if not self.wanted:
+            self.terrace("apps", "deploy", "-detach", "shop")
+            self.wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+        wanted = self.wanted
+        self.put("apps/wanted/shop", wanted)
         web = {"name": "web", "tasks": 1, "running": 1, "state": "running", "hosts": ["shop.example.com"]}
         shop = {"name": "shop", "state": "running", "ended": True, "runs": [], "services": [web]}
         shop |= {"version": wanted["version"], "request": wanted["request"]}

@@ -26,8 +26,7 @@ TEST(ValuesFile, AnEntryIsAddedHoweverTheOthersAreWritten) {
         "# applications = {}\napplications = { blog = { bucket = true }, } # ours\n",
         "applications = {\r\n  blog = {}\r\n}\r\n", "applications = {\n  # none yet\n}\n",
         "applications = { blog = {\n  bucket = true\n} }\n", "applications = { /* } */ }\n",
-        "\xEF\xBB\xBF"
-        "applications = { # ours\n  blog = {} # }\n  }\n"}) {
+        "\uFEFFapplications = { # ours\n  blog = {} # }\n  }\n"}) {
     for (const std::string app : {"shop", "for", "null", "1-shop", "my-shop"}) {
       const std::string text = written + "\nregion = \"applications = {\"";
       nlohmann::json expected = values_in(text);

@@ -309,14 +309,12 @@ class Up {
 
   bool start_hub() {
     lab::Contained hub;
-    hub.arguments = {own_program(),
-                     "lab",
-                     "hub",
-                     "-dir=" + lab_.directory(),
-                     "-terraced=" + find_program(context_.environment.get("PATH"), "terraced"),
-                     "-python=" + python_with_moto(context_)};
+    hub.arguments = {own_program(), "lab", "hub", "-dir=" + lab_.directory(), "-python=" + python_with_moto(context_)};
     if (options_.containers) hub.arguments.emplace_back("-containers");
     if (options_.emulator.applications) hub.arguments.emplace_back("-applications");
+    // Nodes that boot get their agent from the cluster, so it may be missing here.
+    if (const std::string agent = find_program(context_.environment.get("PATH"), "terraced"); !agent.empty())
+      hub.arguments.push_back("-terraced=" + agent);
     if (!options_.preload.empty()) hub.arguments.push_back("-preload=" + preload_folder());
     if (options_.nodes.systemd) hub.arguments.emplace_back("-systemd");
     if (!options_.boots() && options_.memory_mib)
