@@ -183,7 +183,6 @@ class PermissionsTest(unittest.TestCase):
         sent.add(("ssm", "GetParameters"))  # apps deploy, through the agent's code
         sent.add(("ecr", "GetAuthorizationToken"))  # the same
         sent |= {("ecr", name) for name in ("BatchCheckLayerAvailability", "BatchGetImage", "GetDownloadUrlForLayer")}  # buildx
-        sent.add(("rds", "DeleteDBSnapshot"))  # down prints that command
         sent.add(("s3", "GetObjectVersion"))  # IAM's name for GetObject with a version
         sent = {each for each in sent if each[0] != "dynamodb"}  # locks of states that others set up; a cluster has none there
         self.assertGreater(len(sent), 10)

@@ -30,7 +30,7 @@ constexpr const char* kCommandReads =
     "service-quotas:GetAWSDefaultServiceQuota service-quotas:GetServiceQuota ssm:DescribeParameters";
 constexpr const char* kCommandChanges =
     "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup "
-    "cloudwatch:SetAlarmState ec2:CreateTags logs:FilterLogEvents rds:DeleteDBSnapshot "
+    "cloudwatch:SetAlarmState ec2:CreateTags logs:FilterLogEvents "
     "ecr:BatchCheckLayerAvailability ecr:BatchGetImage ecr:GetAuthorizationToken ecr:GetDownloadUrlForLayer "
     "ecr:CompleteLayerUpload ecr:InitiateLayerUpload ecr:PutImage ecr:UploadLayerPart "
     "ec2:DeleteKeyPair ec2:ImportKeyPair s3:CopyObject s3:CreateBucket s3:DeleteObject s3:DeleteObjects "

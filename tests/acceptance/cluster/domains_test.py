@@ -107,7 +107,9 @@ class Domains(Case):
         self.say("up -auto-approve https")
         path = self.cluster.directory / "stacks/https/terraform.tfstate"
         state = json.loads(path.read_text())
-        (record,) = (each for each in state["resources"] if each["name"] == "public")
+        (record,) = (
+            each for each in state["resources"] if each["type"].endswith("_record") and each["name"] == "public"
+        )
         record["instances"][0]["attributes"]["alias"][0]["name"] = "earlier.example.net"
         path.write_text(json.dumps(state))
         self.say("up -auto-approve -only https")

@@ -246,8 +246,8 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("cloudtrail delete -auto-approve"),
     Case("cloudtrail create -auto-approve"),
     # No node runs yet, so none can confirm these.
-    Case("updates hold -timeout=1s", codes=(1,), prints="is stored"),
-    Case("updates resume -timeout=1s", codes=(1,), prints="is stored"),
+    Case("updates hold -timeout=1s", codes=(2,), prints="is stored"),
+    Case("updates resume -timeout=1s", codes=(2,), prints="is stored"),
     Scene.start_etcd_node,
     reads("machines"),
     Case("autorepair pause -why=test"),
@@ -297,6 +297,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps volumes create shop shop_data", codes=(1,), prints="shop_data"),
     Case("apps backups shop", prints="has no backups"),
     Case("apps restore -auto-approve shop", codes=(1,), prints="has no backup"),
+    # lab/Installed runs these two to their end, with the same policy.
+    Case("apps import -auto-approve shop cluster.tfvars", codes=(1,), prints="can't be loaded"),
+    Case("apps copy -auto-approve cluster.tfvars shop:data", codes=(1,), prints="is not a folder"),
     Case("apps backup -detach shop"),
     Case("apps remove -auto-approve -detach shop"),
     Case("apps secret remove shop token"),
