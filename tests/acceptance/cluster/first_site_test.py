@@ -172,7 +172,8 @@ class Up(Case):
         self.new()
         make = ["make", f"TERRACE={self.terrace.program}", "ARGS=-auto-approve"]
         said = subprocess.check_output(make, cwd=self.directory, env=self.environment, text=True)
-        self.assertTrue(said.endswith(self.terrace("nodes", "worker")), said)
+        made, listed = (each.splitlines()[-1].split() for each in (said, self.terrace("nodes", "worker")))
+        self.assertEqual(made[:4], listed[:4])  # the ID, the role and both addresses; the age goes on
         self.terrace("keys", "exists")
         self.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
         self.terrace("certs", "create")

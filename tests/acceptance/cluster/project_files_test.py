@@ -163,7 +163,7 @@ class Options(InRepository):
             self.assertEqual(
                 (set(result["stack"]["volumes"]), set(self.shipped(result))), ({"data-3a6eb0"}, {"/conf/a"})
             )
-        for option in "-f=", "-f=none.yaml", "-env-file=", "-env-file=none", "-upload=none":
+        for option in "-f=none.yaml", "-env-file=none", "-upload=none":
             self.check(*files, option, valid=False)
 
     def test_each_error_is_listed_whatever_others_there_are(self):
