@@ -83,7 +83,7 @@ CASES = {
     "https_records": [Edit('["www.example.com"]', given=(HTTPS,))],
     "image_days": values("0"),
     "image_id": values('"ami-0f1a7ca4000000003"'),
-    "internal_domain": values('"haven.internal"'),
+    "internal_domain": [Edit('"haven.internal"', given=(("admiral_load_balancers", '["ci", "dockerhub"]'),))],
     "load_balancer_tls_policy": values('"ELBSecurityPolicy-TLS-1-1-2017-01"', "null"),
     "logs_days": values("30"),
     "more_domains": [Edit(f'{{ "{ZONE}" = "{ZONE}", "eu.example.com" = null }}', given=(HTTPS,))],

@@ -46,6 +46,7 @@ class Values(unittest.TestCase):
         self.assertEqual(self.proxy.requests, [])
         self.assertFalse(report["valid"])
         details = [each["detail"] for each in report["diagnostics"] if each["severity"] == "error"]
+        stacks = stacks or ("all",)  # without a name, these two take only the stacks that optional_stacks leaves
         findings = json.loads(self.terrace("doctor", "-json", *stacks, expect=1))["findings"]
         planned = words(self.terrace("plan", *stacks, expect=1))
         for detail in details:
