@@ -179,16 +179,16 @@ Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
   refuse_gap_in_names(directory.values(), plans, diagnostics);
   warn_of_long_certificate(plans, diagnostics);
   if (public_domains(directory.values()).empty()) return diagnostics;
-  std::set<std::string> unshared = {""};  // a zone whose ID is unknown is being created
-  for (const auto& [address, zone] : objects_of_type(directory.state("route53"), "aws_route53_zone")) {
-    if (!list_at(zone, "vpc").empty()) unshared.insert(text_at(zone, "id"));
-  }
+  // A record in one of these is most likely of a lost state, which another check explains.
+  std::set<std::string> own_zones = {""};  // a zone whose ID is unknown is being created
+  for (const auto& [address, zone] : objects_of_type(directory.state("route53"), "aws_route53_zone"))
+    own_zones.insert(text_at(zone, "id"));
   const std::set<std::string> removed = removed_records(plans);
   std::map<std::string, ZoneRecords> zones;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
     if (!makes_an_object(*change)) continue;
     const std::string id = lang::text_of(change->after, "zone_id");
-    if (unshared.contains(id) || lang::text_of(change->after, "name").empty()) continue;
+    if (own_zones.contains(id) || lang::text_of(change->after, "name").empty()) continue;
     if (!zones.contains(id)) {
       zones[id] = TRY(read_zone(directory, id));
       std::erase_if(zones[id], [&](const ZoneRecord& each) {
