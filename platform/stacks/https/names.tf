@@ -85,8 +85,8 @@ resource "aws_route53_record" "validation" {
   ttl     = 300
   records = [terraform_data.validation[each.value].input.value]
 
-  # Another certificate for the domain has the same record.
-  allow_overwrite = contains(local.in_own_zone, each.value) ? null : true
+  # Every certificate for the domain has the same record. So terrace deletes it only with its zone.
+  allow_overwrite = true
 }
 
 moved {

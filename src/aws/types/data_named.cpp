@@ -259,6 +259,7 @@ Task<bool> read_zone(Context& c) {
   const Json empty = c.state;
   std::string vpc = text_at(c.config, "vpc_id");
   std::vector<Json> found;
+  std::vector<std::string> matching;
   for (const std::string& id : ids) {
     c.state = empty;
     std::string what = "the Route 53 Hosted Zone " + id;
@@ -268,12 +269,14 @@ Task<bool> read_zone(Context& c) {
     const Json vpcs = zone["vpc"];
     bool inside = vpc.empty() || std::any_of(vpcs.begin(), vpcs.end(),
                                              [&vpc](const Json& one) { return text_at(one, "vpc_id") == vpc; });
-    if (inside && has_tags(c.config["tags"], c.state["tags"])) found.push_back(c.state);
+    if (!inside || !has_tags(c.config["tags"], c.state["tags"])) continue;
+    found.push_back(c.state);
+    matching.push_back(id);
   }
   if (found.size() != 1)
     co_return c.fail("finding the Route 53 Hosted Zone " + text_at(c.config, "name"),
                      found.empty() ? "no zone matches; a private one is found with private_zone = true"
-                                   : "several zones match; choose one with zone_id");
+                                   : "several zones match; name one by its ID instead: " + joined(matching));
   c.state = found[0];
   Json params = one_member("Id", c.state["id"]);
   ApiResult answer = co_await c.backend.batches().share("route53", "GetHostedZone", params, c.region);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "aws/types/route53/record_values.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/edits/uses.h"
@@ -70,10 +71,11 @@ bool has_planned_value(const ZoneRecord& found, const lang::Value& record) {
     if (!list.has_content()) continue;
     for (const lang::Value& each : list.elements()) {
       if (!each.has_content()) return false;
-      planned.insert(plain_name(each.type() == lang::Type::string() ? each.as_string() : lang::text_of(each, "name")));
+      planned.insert(
+          aws::comparable_target(each.type() == lang::Type::string() ? each.as_string() : lang::text_of(each, "name")));
     }
   }
-  for (const std::string& each : found.targets) present.insert(plain_name(each));
+  for (const std::string& each : found.targets) present.insert(aws::comparable_target(each));
   return !planned.empty() && planned == present;
 }
 
@@ -91,9 +93,7 @@ void review_record(const ZoneRecords& zone, const lang::Value& record, Diagnosti
   std::string same, conflicting, ipv6, hidden;
   for (const ZoneRecord& each : zone) {
     // The delegated zone gets a validation record of its own.
-    const bool is_validation =
-        each.type == "CNAME" && joined(each.targets).find("acm-validations") != std::string::npos;
-    if (type == "NS" && is_below(each.name, name) && !is_validation) hidden += each.line();
+    if (type == "NS" && is_below(each.name, name) && !each.validates_certificates()) hidden += each.line();
     if (each.name != name || (each.type == type && has_planned_value(each, record))) continue;
     if (each.type == type && !each.has_routing_policy && lang::truth_of(record, "allow_overwrite")) {
       same += each.line();
@@ -135,6 +135,16 @@ std::set<std::string> removed_records(const Plans& plans) {
     if (removes(*change)) removed.insert(place_of_record(change->before) + " " + lang::text_of(change->before, "type"));
   }
   return removed;
+}
+
+// Returns "ZONE NAME" of the records that the states had before the refresh.
+std::set<std::string> stored_records(Directory& directory, const Plans& plans) {
+  std::set<std::string> stored;
+  for (const auto& [stack, plan] : plans) {
+    for (const auto& [address, record] : objects_of_type(directory.state(stack), "aws_route53_record"))
+      stored.insert(text_at(record, "zone_id") + " " + plain_name(text_at(record, "name")));
+  }
+  return stored;
 }
 
 // The old names' records go before a new certificate is requested. That must not wait for records at another provider.
@@ -179,16 +189,18 @@ Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
   refuse_gap_in_names(directory.values(), plans, diagnostics);
   warn_of_long_certificate(plans, diagnostics);
   if (public_domains(directory.values()).empty()) return diagnostics;
-  // A record in one of these is most likely of a lost state, which another check explains.
-  std::set<std::string> own_zones = {""};  // a zone whose ID is unknown is being created
+  std::set<std::string> own_zones;
   for (const auto& [address, zone] : objects_of_type(directory.state("route53"), "aws_route53_zone"))
     own_zones.insert(text_at(zone, "id"));
+  // Any other record in the cluster's zones is most likely of a lost state, which another check explains.
+  const std::set<std::string> stored = stored_records(directory, plans);
   const std::set<std::string> removed = removed_records(plans);
   std::map<std::string, ZoneRecords> zones;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
     if (!makes_an_object(*change)) continue;
     const std::string id = lang::text_of(change->after, "zone_id");
-    if (own_zones.contains(id) || lang::text_of(change->after, "name").empty()) continue;
+    if (id.empty() || lang::text_of(change->after, "name").empty()) continue;  // not known yet
+    if (own_zones.contains(id) && !stored.contains(place_of_record(change->after))) continue;
     if (!zones.contains(id)) {
       zones[id] = TRY(read_zone(directory, id));
       std::erase_if(zones[id], [&](const ZoneRecord& each) {
@@ -211,7 +223,8 @@ Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plan
     std::string kept;
     for (const ZoneRecord& each : records) {
       const bool is_built_in = each.name == name && (each.type == "NS" || each.type == "SOA");
-      if (!is_built_in && !removed.contains(fmt::format("{} {} {}", id, each.name, each.type))) kept += each.line();
+      if (is_built_in || each.validates_certificates()) continue;
+      if (!removed.contains(fmt::format("{} {} {}", id, each.name, each.type))) kept += each.line();
     }
     if (!kept.empty())
       diagnostics.error("Cannot delete the zone " + name,
@@ -224,8 +237,10 @@ Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plan
 
 Diagnostics deleted_names_warnings(const Plans& plans) {
   Diagnostics diagnostics;
+  std::set<std::string> deleted_zones;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
     if (!removes(*change) || !is_public_zone(change->before)) continue;
+    deleted_zones.insert(lang::text_of(change->before, "id"));
     diagnostics.warning("This plan deletes the public zone " + lang::text_of(change->before, "name"),
                         "All its names stop resolving. If a registrar or a parent zone delegates the domain to this "
                         "zone, remove the delegation first. Otherwise another AWS account may be able to take the "
@@ -239,6 +254,7 @@ Diagnostics deleted_names_warnings(const Plans& plans) {
       addresses += "  " + name + "\n";
       continue;
     }
+    if (deleted_zones.contains(lang::text_of(change->before, "zone_id"))) continue;
     diagnostics.warning("The record that validates certificates stays in its zone",
                         fmt::format("ACM renews all of the account's certificates for {} with it. Delete it only "
                                     "if there is none:\n  {} CNAME {}",

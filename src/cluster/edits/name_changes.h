@@ -7,8 +7,7 @@
 namespace terrace::cluster {
 
 // Returns errors if the plans would make a second zone for a name, or a record that conflicts with somebody else's.
-// Returns warnings for the records that they overwrite. Sends no request unless they create a public zone, or a record
-// in a zone that the cluster does not own.
+// Returns warnings for the records that they overwrite. Sends no request unless they create a public zone, or a record.
 Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans);
 
 // Returns errors if the plans delete a public zone that has other records: Route 53 would refuse that half way.

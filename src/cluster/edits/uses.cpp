@@ -144,6 +144,17 @@ void add_database_uses(const std::vector<StackObject>& objects, const StackObjec
   }
 }
 
+// ACM renews a certificate with a record in the zone of each of its names, until a successor has replaced it.
+void add_certificate_uses(const std::vector<StackObject>& objects, const StackObject& certificate,
+                          std::vector<Use>& uses) {
+  if (!certificate.is_removed()) return;
+  for (const StackObject& zone : objects) {
+    if (zone.resource.type != "aws_route53_zone" || !zone.is_removed() || zone.stack == certificate.stack) continue;
+    if (text_at(zone.before, "name") == text_at(certificate.before, "domain_name"))
+      uses.push_back({&zone, &certificate, "a certificate is renewed with it", Use::End::kRemoval});
+  }
+}
+
 }  // namespace
 
 bool removes(const plan::ResourceChange& change) {
@@ -179,6 +190,7 @@ std::vector<Use> uses_by_objects(const std::vector<StackObject>& objects, const 
   for (const StackObject& user : objects) {
     if (!user.resource.type.starts_with("aws_") || !user.before.is_object()) continue;
     if (user.resource.type == "aws_db_instance") add_database_uses(objects, user, uses);
+    if (user.resource.type == "aws_acm_certificate") add_certificate_uses(objects, user, uses);
     auto afterwards = references_in(user, user.after);
     for (const auto& [attribute, references] : references_in(user, user.before)) {
       for (const std::string& reference : references) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "aws/types/route53/record_values.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/names/domains.h"
@@ -10,6 +11,10 @@ namespace terrace::cluster {
 
 std::string ZoneRecord::line() const {
   return fmt::format("  {} {} {}{}\n", name, type, is_alias ? "alias of " : "", joined(targets));
+}
+
+bool ZoneRecord::validates_certificates() const {
+  return aws::is_acm_validation(type, joined(targets));
 }
 
 Task<Result<ZoneRecords, aws::ApiError>> list_zone_records(aws::Backend& backend, std::string zone_id) {

@@ -15,6 +15,7 @@ struct ZoneRecord {
   bool has_routing_policy = false;
 
   std::string line() const;
+  bool validates_certificates() const;
 };
 using ZoneRecords = std::vector<ZoneRecord>;
 

@@ -6,6 +6,7 @@ import unittest
 from typing import Any
 
 import cluster
+import policy_users
 import questions
 import world
 
@@ -142,6 +143,47 @@ class Domains(Case):
         self.assertEqual(ended, (1, True))
         self.assertIn("example.com MX", self.say("down -auto-approve -force all", 1))
         self.assertEqual(self.cluster.states(), before)
+
+    def test_a_record_with_a_new_owner_in_the_own_zone_stops_a_run_before_its_first_change(self) -> None:
+        self.zone_with()
+        self.set(domain='"apps.example.com"', dns_parent_zone='"example.com"')
+        self.say("up -auto-approve https")
+        zone = json.loads(self.terrace("output", "-json", "route53", "public_zone_id"))
+        self.point(zone, "*.apps.example.com.", "A", "203.0.113.9")
+        self.set(https_idle_timeout="99")
+        before = self.cluster.states(), self.records(zone)
+        self.assertIn("203.0.113.9", self.say("up -auto-approve -only https", 1))
+        self.assertEqual((self.cluster.states(), self.records(zone)), before)
+
+    def test_what_renews_a_certificate_stays_until_its_successor_is_issued(self) -> None:
+        def validations() -> set[tuple[str, str]]:
+            zones = [each["Id"] for each in self.route53.list_hosted_zones()["HostedZones"]]
+            return {key for zone in zones for key in self.records(zone) if key[0][0] == "_" or key[1] == "NS"}
+
+        parent = self.zone_with()
+        more = '{ "eu.a.example.com" = null }'
+        self.set(domain='"a.example.com"', dns_parent_zone='"example.com"', more_domains=more)
+        self.say("up -auto-approve https")
+        needed = validations()
+        self.point(parent, "example.com.", "CAA", '0 issue "letsencrypt.org"')
+        self.set(more_domains="{}")
+        for domain in "a", "b", "b":
+            self.set(domain=f'"{domain}.example.com"')
+            self.say("up -auto-approve https", 1)
+            self.assertEqual(needed - validations(), set())
+        self.assertIn(("a.example.com.", "NS"), self.records(parent))
+        self.point(parent, "example.com.", "CAA", '0 issue "amazon.com"')
+        self.say("up -auto-approve https")
+        self.assertEqual({name for name, _ in validations() if name.endswith("a.example.com.")}, set())
+        self.say("plan -detailed-exitcode https")
+
+    def test_the_policy_covers_a_removed_domain_in_shared_states(self) -> None:
+        self.zone_with()
+        self.set(dns_zone='"example.com"')
+        self.say("up -auto-approve https")
+        self.say("backend s3 -auto-approve")
+        self.set(domain="null", dns_zone="null", public_https="false")
+        policy_users.operator_of(self.terrace, self.moto.endpoint)("up", "-auto-approve", "https")
 
     def test_a_subdomain_is_delegated_and_a_failed_certificate_is_replaced(self) -> None:
         caa = "example.com.", "CAA", '0 issue "letsencrypt.org"'

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "aws/provider/table.h"
+#include "aws/types/route53/record_values.h"
 #include "aws/types/route53/route53.h"
 #include "base/text.h"
 
@@ -200,11 +201,8 @@ Task<bool> find_record(Context& c, const Json& attributes, const std::string& fq
 // Returns the values of a record set, in a form that can be compared.
 std::set<std::string> targets_of(const Json& set) {
   std::set<std::string> targets;
-  for (const Json& each : list_at(set, "ResourceRecords")) targets.insert(lower_without_dot(text_at(each, "Value")));
-  if (set.contains("AliasTarget")) {
-    const std::string name = lower_without_dot(text_at(set["AliasTarget"], "DNSName"));
-    targets.insert(name.starts_with("dualstack.") ? name.substr(name.find('.') + 1) : name);
-  }
+  for (const Json& each : list_at(set, "ResourceRecords")) targets.insert(comparable_target(text_at(each, "Value")));
+  if (set.contains("AliasTarget")) targets.insert(comparable_target(text_at(set["AliasTarget"], "DNSName")));
   return targets;
 }
 
@@ -237,11 +235,7 @@ Json one_block(std::initializer_list<std::pair<const char*, Json>> members) {
 
 // The name of an alias's target as the configuration has it, where it means the same.
 std::string alias_name(const std::string& found, const std::string& before) {
-  auto plain = [](std::string name) {
-    name = lower_without_dot(std::move(name));
-    return name.starts_with("dualstack.") ? name.substr(10) : name;
-  };
-  return plain(found) == plain(before) ? before : lower_without_dot(found);
+  return comparable_target(found) == comparable_target(before) ? before : lower_without_dot(found);
 }
 
 // A member that AWS leaves out is one that nobody set.
@@ -311,7 +305,8 @@ Task<bool> has_new_owner(Context& c, const Json& attributes, const std::string& 
   ApiResult zone = co_await c.backend.batches().share("route53", "GetHostedZone", params, c.region);
   if (zone && flag_at(object_at((*zone)["HostedZone"], "Config"), "PrivateZone")) co_return false;
   c.diagnostics.warning("The record of " + fqdn + " is no longer this cluster's",
-                        "Somebody else has pointed it to " + joined(std::vector(targets.begin(), targets.end())) + ".");
+                        "Somebody else has pointed it to " + joined(std::vector(targets.begin(), targets.end())) +
+                            ". terrace does not delete it.");
   co_return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "aws/provider/table.h"
 #include "aws/provider/tags.h"
+#include "aws/types/route53/record_values.h"
 #include "aws/types/route53/route53.h"
 #include "base/text.h"
 
@@ -192,8 +193,8 @@ Task<bool> update_zone(Context& c) {
   co_return ok;
 }
 
-// Deletes every record but the zone's own.
-Task<bool> empty_zone(Context& c) {
+// Deletes every record but the zone's own, or only those that validate certificates.
+Task<bool> empty_zone(Context& c, bool only_validations) {
   Json params = Json::object();
   params["HostedZoneId"] = c.text("id");
   ApiResult records = co_await c.call_all("route53", "ListResourceRecordSets", params);
@@ -205,7 +206,9 @@ Task<bool> empty_zone(Context& c) {
   for (const Json& set : records->value("ResourceRecordSets", Json::array())) {
     bool own =
         without_dot(text_at(set, "Name")) == name && (text_at(set, "Type") == "NS" || text_at(set, "Type") == "SOA");
-    if (own) continue;
+    const Json& values = list_at(set, "ResourceRecords");
+    const bool is_validation = !values.empty() && is_acm_validation(text_at(set, "Type"), text_at(values[0], "Value"));
+    if (own || (only_validations && !is_validation)) continue;
     Json one = one_member("Action", "DELETE");
     one["ResourceRecordSet"] = set;
     changes.push_back(std::move(one));
@@ -234,13 +237,14 @@ Task<bool> stop_signing(Context& c) {
 
 Task<bool> remove_zone(Context& c) {
   const bool force = flag_at(c.state, "force_destroy");
-  if (force) {
-    bool ok = co_await empty_zone(c);
+  const bool is_public = c.state["vpc"].empty();
+  // A cluster leaves its validation records until their zone goes.
+  if (force || (is_public && c.backend.shares_public_zones)) {
+    bool ok = co_await empty_zone(c, !force);
     if (!ok) co_return false;
   }
   Json params = zone_params(c.text("id"));
   ApiResult done = co_await call_while(c, "route53", "DeleteHostedZone", params, "PriorRequestNotComplete");
-  const bool is_public = c.state["vpc"].empty();
   if (force && is_public && !done && is_code(done.error(), {"HostedZoneNotEmpty", "InvalidInput"})) {
     const bool ok = co_await stop_signing(c);
     if (!ok) co_return false;

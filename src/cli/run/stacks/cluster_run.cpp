@@ -172,7 +172,7 @@ bool ClusterRun::makes_nothing_twice() {
 }
 
 bool ClusterRun::may_still_apply(std::optional<cluster::ClusterLock>& lock) {
-  if (flags_.auto_approve) return !lock || check(lock->renew());
+  if (flags_.auto_approve || std::exchange(is_rechecked_, true)) return !lock || check(lock->renew());
   return (!lock || check(lock->renew_now())) && check_all(cluster::recheck_zones(access_, plans()));
 }
 

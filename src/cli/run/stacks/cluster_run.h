@@ -160,7 +160,8 @@ class ClusterRun final : public cluster::StacksRun {
   Duration begun_{0};                   // the apply, by the monotonic clock
   bool keeps_protected_objects_ = false;
   bool is_approved_ = false;
-  bool interrupted_ = false;  // while it was planned
+  bool is_rechecked_ = false;  // since the last question
+  bool interrupted_ = false;   // while it was planned
 };
 
 }  // namespace terrace::cli
