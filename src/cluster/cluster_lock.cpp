@@ -1,6 +1,7 @@
 #include "cluster/cluster_lock.h"
 
 #include <fmt/format.h>
+#include <utility>
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/process_mark.h"
@@ -89,6 +90,16 @@ struct ClusterLock::Lease {
     co_return co_await write(*held);
   }
 
+  // However fresh the lease is, another run may have removed it and taken its own.
+  Task<Result<bool>> is_still_held() {
+    const Result<bool> extended = co_await extend();
+    if (!extended.ok() || !*extended) co_return extended;
+    const Result<Stored<ClusterLease>> stored = co_await kClusterLease.read(*cluster.bucket, IfDamaged::kNoValue);
+    if (!stored.ok()) co_return Failure{stored.error()};
+    const bool is_mine = stored->value && stored->value->id == mine.id;
+    co_return is_mine;
+  }
+
   static Task<void> keep(Loop& loop, std::shared_ptr<Lease> lease) {
     while (lease->held) {
       co_await loop.sleep(kLeaseRenewal);
@@ -114,6 +125,7 @@ Status<> ClusterLock::acquire(const std::string& command, Duration timeout) {
     return Poll::kWaiting;
   }));
   if (timeout > Duration{0}) reporter_.progress("");
+  relies_on_lease_ = lease_->held.has_value();
   cluster_.loop.spawn(Lease::keep(cluster_.loop, lease_));
   if (const std::optional<ClusterLease>& killed = stored.value; killed && lease_->held)
     append({whole_seconds(aws::parse_timestamp(killed->renewed).value_or(Duration{0})),
@@ -144,6 +156,7 @@ Task<Status<>> ClusterLock::renew_in_task() {
   Result<bool> is_held = co_await lease_->extend();
   if (!is_held.ok()) co_return Failure{in_step("Locking the cluster", std::move(is_held)).error()};
   if (*is_held) co_return Status<>();
+  relies_on_lease_ = false;
   co_return fail_with(
       Error::kConflict, "This run has lost its lock on the cluster",
       cluster_.url_of(kClusterLease.key) +
@@ -180,19 +193,31 @@ void ClusterLock::append(ClusterEvent event) {
   }
 }
 
+void ClusterLock::warn_of_loss() {
+  if (!std::exchange(relies_on_lease_, false)) return;
+  reporter_.warn("This run has lost its lock on the cluster",
+                 "Another command may have changed the cluster at the same time. To see what differs, run \"terrace "
+                 "plan existing\".");
+}
+
 void ClusterLock::release() {
-  if (!lease_->held) return;
+  if (!lease_->held) return warn_of_loss();
   if (reporter_.check_interrupt().ok()) return (void)cluster_.loop.run(release_in_task());
   // The operator may have interrupted because AWS does not respond.
   if (!run_within(cluster_.loop, kUnlockingTime, release_in_task())) cluster_.loop.drop_tasks();
   lease_->held.reset();
+  relies_on_lease_ = false;
 }
 
 Task<bool> ClusterLock::release_in_task() {
   is_needed_ = false;
-  const Result<bool> is_held = co_await lease_->extend();
+  const Result<bool> is_held = co_await lease_->is_still_held();
   lease_->held.reset();
-  if (is_held.ok() && !*is_held) co_return false;
+  if (is_held.ok() && !*is_held) {
+    warn_of_loss();
+    co_return false;
+  }
+  relies_on_lease_ = false;
   Status<> released;
   if (is_held.ok()) released = co_await cluster_.bucket->erase_versions(kClusterLease.key);
   if (is_held.ok() && released.ok()) co_return true;

@@ -29,7 +29,7 @@ class ClusterLock {
   Status<> confirm(const Question& question);
   // Adds what this run has done to the timeline of `terrace events`, unless it holds no lease. Only warns of a failure.
   void record(const std::string& kind, const std::string& subject, const std::string& text, bool has_succeeded);
-  // These only warn of a failure, because the lease expires.
+  // These only warn of a failure, because the lease expires. They also warn if it was lost since the last renew().
   void release();
   Task<bool> release_in_task();
 
@@ -40,11 +40,13 @@ class ClusterLock {
   struct Lease;
   Result<bool> try_to_acquire(Stored<ClusterLease>& stored);
   void append(ClusterEvent event);
+  void warn_of_loss();
 
   const Cluster& cluster_;
   Reporter& reporter_;
   std::shared_ptr<Lease> lease_;  // the task that renews it may outlive the lock
   bool is_needed_ = false;
+  bool relies_on_lease_ = false;  // it was taken, and nobody has been told of its loss
   std::unique_ptr<FileLock> folder_lock_;
 };
 

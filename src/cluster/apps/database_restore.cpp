@@ -73,7 +73,8 @@ class ServerRestore {
     TRY(await_server(name_));
     if (has_managed_password_ && !named.contains("MasterUserSecret")) TRY(manage_password());
     const nlohmann::json old = TRY(describe("dbi-resource-id", known_id_));
-    TRY(edit_state(directory_, "rds", Duration{0}, [&](state::State& state) {
+    // A plan holds the state's lock without the cluster's, and soon gives it back.
+    TRY(edit_state(directory_, "rds", std::chrono::minutes(2), [&](state::State& state) {
       return edit_objects(state, "aws_db_instance", [&](nlohmann::ordered_json& attributes) {
         if (text_at(attributes, "engine") != engine_) return false;
         attributes["id"] = attributes["resource_id"] = id;

@@ -160,6 +160,12 @@ class Lock(cluster.AppliedCase):
                 self.assertTrue(not was_asked or (code, changes) == (1, []), (code, changes))
         self.assertGreater(asked, 8)
 
+    def test_a_run_says_that_it_was_lost_in_the_last_stack_and_leaves_the_new_one(self) -> None:
+        self.edit_workers()
+        self.proxy.before = lambda _, request: self.hold() if request.operation == "UpdateAutoScalingGroup" else None
+        self.assertIn("lost its lock", self.terrace("up", "-auto-approve", "worker"))
+        self.assertEqual(json.load(self.s3.get_object(**PLACE)["Body"])["id"], "run-1")
+
     def test_it_does_not_keep_its_bucket(self) -> None:
         self.terrace("down", "-auto-approve", "all")
         self.assertEqual(self.s3.list_buckets()["Buckets"], [])
