@@ -82,6 +82,8 @@ void add_module(const config::Module& module, const Tables& tables, bool read_on
       if (type != tables.types.end()) {
         add(aws::operations_of(*type->second, read_only), permissions);
         resource.body->for_each_expression([&](const std::string& argument, const hcl::Expression&) {
+          // `down` prints the command that deletes it.
+          if (argument == "final_snapshot_identifier" && !read_only) add({"rds:DeleteDBSnapshot"}, permissions);
           for (const aws::ArgumentCalls& calls : type->second->argument_calls) {
             if (calls.argument != argument) continue;
             add(aws::operations_in(calls.reads.c_str()), permissions);

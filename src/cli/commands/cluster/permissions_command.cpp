@@ -23,8 +23,12 @@ using cluster::OrderedJson;
 void add_applied_domains(cluster::Directory& directory, std::vector<std::string>& domains) {
   for (const std::string& stack : directory.stacks().order()) {
     if (!cluster::is_platform_stack(stack)) continue;
-    const state::State applied = directory.root_state(stack).read().value_or(state::State());
-    for (const auto& [address, record] : cluster::objects_of_type(applied, "aws_route53_record")) {
+    const std::optional<state::State> applied = directory.root_state(stack, true).read();
+    if (!applied)
+      return directory.reporter.caution(fmt::format(
+          "The state of {} cannot be read, so the policy does not cover domains that have left cluster.tfvars.",
+          stack));
+    for (const auto& [address, record] : cluster::objects_of_type(*applied, "aws_route53_record")) {
       std::string name = cluster::plain_name(text_at(record, "fqdn"));
       if (name.starts_with('*') || name.starts_with('_')) name.erase(0, name.find('.') + 1);
       const auto covers = [&](const std::string& domain) { return name == domain || cluster::is_below(name, domain); };
@@ -42,7 +46,7 @@ cluster::PolicyNames names_of(cluster::Directory& directory, std::vector<std::st
   for (const cluster::PublicDomain& domain : cluster::public_domains(values)) names.domains.push_back(domain.name);
   if (const std::string domain = values.text("internal_domain"); !domain.empty()) names.domains.push_back(domain);
   names.state_bucket = stacks::written_place(directory.files).bucket;
-  if (names.state_bucket.empty()) add_applied_domains(directory, names.domains);
+  add_applied_domains(directory, names.domains);
   names.more = std::move(more);
   return names;
 }
@@ -70,7 +74,7 @@ int permissions_command(Context& context, const Arguments& arguments) {
   std::vector<std::string> more;
   Flags flags("permissions [options] [STACK...|all]",
               "Prints the minimal IAM policy to plan, apply and destroy stacks and their dependencies, and to run all "
-              "commands on the cluster. It reads only the configurations and local states, and needs no credentials.");
+              "commands on the cluster. It needs no credentials, but reads shared states if it has some.");
   flags.boolean("json", &json, "Has no effect: the policy is always JSON.");
   flags.list("name", &more, "NAME",
              "Also allow the resources of this name, which may end with *. Can be repeated. Without it, the resources "

@@ -97,6 +97,13 @@ class Selftest {
       values.region = parent_.values().region;
       values.profile = parent_.values().profile;
       values.allowed_account_ids = parent_.values().allowed_account_ids;
+      std::vector<std::string> missing = SelftestChecks::stacks();
+      std::erase_if(missing, [this](const std::string& stack) { return parent_.has_stack(stack); });
+      if (!missing.empty())
+        parent_.reporter.caution(fmt::format(
+            "The self-test also creates stacks that this directory lacks: {}. The operator's policy does not cover "
+            "them, so run it as an administrator.",
+            joined(missing)));
     }
     values.name = cluster::selftest_name(values.name, context_.random);
     if (!options_.region.empty()) values.region = options_.region;
