@@ -5,6 +5,7 @@
 
 #include "aws/timestamp.h"
 #include "node/apps/tasks/swarm_logs.h"
+#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 
@@ -102,6 +103,8 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
   for (const Service& service : services) {
     const std::string& name = service.full_name;
     if (request.service.empty() ? !name.starts_with(selector) : name != selector) continue;
+    // The output of a backup or restore is not the application's.
+    if (request.service.empty() && service.labels.contains(kDataRunLabel)) continue;
     is_found = true;
     LogQuery query{.service = service.id,
                    .tail = is_search(request) ? kMaxLogLines : std::min(request.tail, kMaxLogLines),

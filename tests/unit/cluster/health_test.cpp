@@ -182,6 +182,14 @@ TEST(Health, AClusterWithoutFaultsIsHealthy) {
             "1 of 1 application ready.");
 }
 
+TEST(Health, AnApplicationThatARestoreHasStoppedIsNotReady) {
+  HealthFacts facts = healthy_facts();
+  ServiceView& service = facts.swarm->applications[0].services[0];
+  service.running = service.desired = 0;
+  service.warnings[warning_code::kStopped] = "It is stopped for a restore.";
+  EXPECT_THAT(judge_health(facts).observed, testing::HasSubstr("0 of 1 application"));
+}
+
 TEST(Health, EachFaultIsTheFirstProblem) {
   for (const Fault& fault : health_faults()) {
     HealthFacts facts = healthy_facts();
