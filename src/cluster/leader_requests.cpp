@@ -48,7 +48,7 @@ Status<> await_leader(const Cluster& cluster, Reporter& reporter, const WaitOpti
                       const std::string& continues, const std::function<Result<Poll>()>& probe) {
   const Duration began = cluster.now();
   Duration last_read = began;
-  return wait_until(cluster.loop, reporter, options, [&]() -> Result<Poll> {
+  const Status<> waited = wait_until(cluster.loop, reporter, options, [&]() -> Result<Poll> {
     Result<Poll> poll = probe();
     if (poll.ok() || !is_failed_read(poll.error())) {
       last_read = cluster.now();
@@ -56,11 +56,15 @@ Status<> await_leader(const Cluster& cluster, Reporter& reporter, const WaitOpti
     }
     if (poll.error().code != Error::kOther || cluster.now() - last_read >= kLongestBlindWait ||
         cluster.now() - began >= options.timeout)
-      return fail_with(Error::kTimeout, poll.error().message,
-                       poll.error().detail + (continues.empty() ? "" : "\n\n") + continues);
+      return fail_with(Error::kTimeout, poll.error().message, poll.error().detail);
     reporter.progress("Waiting for a response from AWS");
     return Poll::kWaiting;
   });
+  if (waited.ok()) return {};
+  Error error = waited.error();
+  if (error.code == Error::kInterrupted) error.detail = continues;
+  if (error.code == Error::kTimeout) error.detail += (error.detail.empty() ? "" : "\n\n") + continues;
+  return Failure{error};
 }
 
 }  // namespace terrace::cluster

@@ -113,14 +113,13 @@ Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration
   const char* continues = "The job continues in the cluster. To see its progress, run \"terrace apps volumes\".";
   const WaitOptions options{.interval = std::chrono::milliseconds(500),
                             .timeout = timeout,
-                            .timed_out = {Error::kTimeout, "The job is not done yet", continues},
-                            .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
+                            .timed_out = {Error::kTimeout, "The job is not done yet"}};
   DataJobReport last;
   Status<> watched;
   const Status<> waited = await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
     const AppsReport report = TRY(apps.report());
     if (const Status<> is_current = apps.require_recent(report); !is_current.ok())
-      return fail_with(Error::kTimeout, is_current.error().message, is_current.error().detail + "\n\n" + continues);
+      return fail_with(Error::kTimeout, is_current.error().message, is_current.error().detail);
     const DataJobReport* job = report.data ? find_data_job(*report.data, id) : nullptr;
     apps.reporter.progress(job == nullptr ? "Waiting for the application's other jobs" : job->doing);
     if (job == nullptr) return Poll::kWaiting;

@@ -47,7 +47,7 @@ Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_
 
 Status<> await_maintenance(Apps& apps, const std::string& app, const std::string& id, Duration timeout) {
   const std::string continues = "The change continues in the cluster. To see why it waits, run \"terrace status\".";
-  WaitOptions wait{.timeout = timeout, .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
+  WaitOptions wait{.timeout = timeout};
   return await_leader(apps.cluster, apps.reporter, wait, continues, [&]() -> Result<Poll> {
     const AppsReport all = TRY(apps.report());
     const AppReport* report = find_app(all, app);
@@ -61,7 +61,7 @@ Status<> await_maintenance(Apps& apps, const std::string& app, const std::string
     const std::string awaited =
         is_seen ? "the proxy of " + some_of({all.lagging_proxies.begin(), all.lagging_proxies.end()})
                 : "the swarm leader";
-    wait.timed_out = {Error::kTimeout, "The change has not reached " + awaited, continues};
+    wait.timed_out = {Error::kTimeout, "The change has not reached " + awaited};
     apps.reporter.progress("Waiting for " + awaited);
     return Poll::kWaiting;
   });

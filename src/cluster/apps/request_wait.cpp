@@ -187,9 +187,7 @@ Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& req
                                                bool shows_output) {
   const std::string continues = fmt::format(
       "The change continues in the cluster. To see its progress, run \"terrace apps status {}\".", request.app);
-  const WaitOptions options{.timeout = timeout,
-                            .timed_out = {Error::kTimeout, request.app + " is not done yet", continues},
-                            .interrupted = Error(Error::kInterrupted, "Interrupted", continues)};
+  const WaitOptions options{.timeout = timeout, .timed_out = {Error::kTimeout, request.app + " is not done yet"}};
   RequestWait wait(apps, request, shows_output);
   TRY(await_leader(apps.cluster, apps.reporter, options, continues, [&] { return wait.poll(); }));
   return std::move(wait.ended);

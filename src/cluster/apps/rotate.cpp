@@ -87,12 +87,10 @@ Result<Rotation> request_rotation(Apps& apps, const std::string& app, std::optio
 
 Result<std::string> await_rotation(Apps& apps, const Rotation& rotation, Duration timeout) {
   const char* continues = "It continues in the cluster. To see its problems, run \"terrace apps\".";
-  const WaitOptions options{.timeout = timeout,
-                            .timed_out = {Error::kTimeout, "The rotation is not done yet", continues},
-                            .interrupted = Error(Error::kInterrupted, "The rotation is not done yet", continues)};
+  const WaitOptions options{.timeout = timeout, .timed_out = {Error::kTimeout, "The rotation is not done yet"}};
   apps.reporter.say(fmt::format("Rotating the database password of {}.", rotation.app));
   std::string login;
-  const Status<> waited = await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
+  TRY(await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
     const DatabaseRecord record = TRY(read_database_record(apps, rotation.app));
     const AppsReport report = TRY(apps.report());
     // Another operator's request for the same password counts, too.
@@ -104,11 +102,8 @@ Result<std::string> await_rotation(Apps& apps, const Rotation& rotation, Duratio
     }
     TRY(apps.require_recent(report));
     return Poll::kWaiting;
-  });
-  if (waited.ok()) return login;
-  Error error = waited.error();
-  if (error.code != Error::kRefused && error.code != Error::kInterrupted) error.code = Error::kTimeout;
-  return Failure{error};
+  }));
+  return login;
 }
 
 }  // namespace terrace::cluster

@@ -29,29 +29,25 @@ Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
   bool has_explained = false;
   const std::string continues = fmt::format(
       "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
-  const Status<> waited =
-      await_leader(apps.cluster, apps.reporter, {.timeout = Duration::max()}, "", [&]() -> Result<Poll> {
-        const AppsReport report = TRY(apps.report());
-        TRY(apps.require_recent(report));
-        const AppReport* app = find_app(report, run.app);
-        if (app == nullptr) return refuse(run.app + " was removed", "Removing an application stops its runs.");
-        for (const Run& each : app->runs.value_or(std::vector<Run>())) {
-          if (each.id == run.id) run = each;
-        }
-        if (!app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
-          apps.reporter.note("The run waits for the deploy that is in progress.");
-        if (logs && !run.instance.empty()) {
-          const LogResponse output = TRY(run.is_active() ? logs->next() : logs->last(run.ended));
-          for (const LogLine& line : output.lines) apps.reporter.output(line.text);
-          if (!output.error.empty() && run.exit_code)
-            apps.reporter.note("Cannot read all of the run's output: " + output.error);
-        }
-        return run.is_active() ? Poll::kWaiting : Poll::kDone;
-      });
-  if (waited.ok()) return run;
-  if (waited.error().code == Error::kRefused) return Failure{waited.error()};
-  if (waited.error().code == Error::kInterrupted) return fail_with(Error::kInterrupted, "Interrupted", continues);
-  return fail_with(Error::kTimeout, waited.error().message, waited.error().detail + "\n\n" + continues);
+  TRY(await_leader(apps.cluster, apps.reporter, {.timeout = Duration::max()}, continues, [&]() -> Result<Poll> {
+    const AppsReport report = TRY(apps.report());
+    TRY(apps.require_recent(report));
+    const AppReport* app = find_app(report, run.app);
+    if (app == nullptr) return refuse(run.app + " was removed", "Removing an application stops its runs.");
+    for (const Run& each : app->runs.value_or(std::vector<Run>())) {
+      if (each.id == run.id) run = each;
+    }
+    if (!app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
+      apps.reporter.note("The run waits for the deploy that is in progress.");
+    if (logs && !run.instance.empty()) {
+      const LogResponse output = TRY(run.is_active() ? logs->next() : logs->last(run.ended));
+      for (const LogLine& line : output.lines) apps.reporter.output(line.text);
+      if (!output.error.empty() && run.exit_code)
+        apps.reporter.note("Cannot read all of the run's output: " + output.error);
+    }
+    return run.is_active() ? Poll::kWaiting : Poll::kDone;
+  }));
+  return run;
 }
 
 Result<std::pair<std::string, std::string>> find_task(Apps& apps, const std::string& app, const std::string& service,

@@ -25,17 +25,17 @@ Result<UpdateReport> request_update(Directory& directory, const UpdateRequest& r
   const Cluster& cluster = directory.cluster();
   const std::string unconfirmed = request.hold ? "The hold is not confirmed" : "The resumption is not confirmed";
   TRY(send_request(cluster, directory.reporter, Leader::kEtcd, [&] { return cluster.write(kUpdateRequest, request); }));
-  const std::string stored = "The request is stored, and takes effect when a leader of etcd reads it. ";
+  const std::string stored = "The request is stored, and takes effect when a leader of etcd reads it.";
   const WaitOptions wait{
       .timeout = timeout,
       .timed_out = {Error::kTimeout, unconfirmed,
-                    stored + "None has within " + elapsed_text(timeout) + ". Run \"terrace status\"."}};
+                    "No leader of etcd has read it within " + elapsed_text(timeout) + ". Run \"terrace status\"."}};
   std::optional<UpdateReport> report;
   directory.reporter.progress("Waiting for the leader of etcd");
   const Status<> waited = await_leader(cluster, directory.reporter, wait, stored, [&]() -> Result<Poll> {
     const std::optional<ClusterReport> etcd = TRY(cluster.read(kEtcdReport, IfDamaged::kNoValue)).value;
     if (etcd && !etcd->updates && is_recent_report(etcd->time, cluster.aws_time()))
-      return fail_with(Error::kRefused, unconfirmed, stored + kOldLeader);
+      return fail_with(Error::kRefused, unconfirmed, stored + " " + kOldLeader);
     report = etcd ? etcd->updates : std::nullopt;
     if (report && report->request == request.id) return Poll::kDone;
     if (TRY(cluster.read(kUpdateRequest)).value.value_or(UpdateRequest()).id != request.id)

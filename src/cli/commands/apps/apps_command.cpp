@@ -183,8 +183,7 @@ std::optional<int> AppsCommand::parse(const Arguments& arguments) {
 }
 
 int AppsCommand::end_wait(const Error& error) const {
-  context_.fail(error);
-  return error.code == Error::kTimeout || error.code == Error::kInterrupted ? 2 : 1;
+  return request_exit_code(context_, Failure{error}, true);
 }
 
 Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) const {

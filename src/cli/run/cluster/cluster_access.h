@@ -33,10 +33,10 @@ int run_change(Context& context, bool json, Operation operation) {
 }
 
 // Prints the error of a request to a leader. Returns 2 if the request may still run, otherwise 1.
-inline int request_exit_code(const Context& context, const Status<>& done) {
+inline int request_exit_code(const Context& context, const Status<>& done, bool is_stored = false) {
   if (done.ok()) return 0;
   context.fail(done.error());
-  return done.error().code == Error::kTimeout ? 2 : 1;
+  return done.error().code == Error::kTimeout || (is_stored && done.error().code == Error::kInterrupted) ? 2 : 1;
 }
 
 }  // namespace terrace::cli
