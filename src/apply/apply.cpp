@@ -156,8 +156,10 @@ void Executor::prepare_order() {
   waiting_.assign(graph_.size(), 0);
   dependents_.resize(graph_.size());
   for (uint32_t node = 0; node < graph_.size(); ++node) {
-    waiting_[node] = static_cast<uint32_t>(graph_.needs(node).size());
-    for (uint32_t needed : graph_.needs(node)) dependents_[needed].push_back(node);
+    for (uint32_t needed : graph_.needs(node)) {
+      dependents_[needed].push_back(node);
+      if (states_[needed] != NodeState::kHeld || states_[node] == NodeState::kHeld) ++waiting_[node];
+    }
   }
   followed_.assign(graph_.size(), 0);
   std::vector<size_t> uncounted;  // dependents

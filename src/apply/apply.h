@@ -60,7 +60,7 @@ struct Options {
   Observer* observer = nullptr;          // may be null
   Processes* processes = nullptr;        // runs provisioners; may be null where there are none
   std::string directory;                 // of the root module, where provisioners run; empty for the process's own
-  // The steps to hold back, by their index in the graph; empty for none. No other step may wait for them.
+  // The steps to hold back, by their index in the graph; empty for none. No other step waits for them.
   std::vector<bool> held;
   // Is called when all other steps have succeeded and the state is saved with its outputs. The held steps run if it
   // returns true. Without it they are left to a later plan, and the outputs stay as they are.

@@ -22,18 +22,24 @@ std::vector<std::pair<std::string, nlohmann::json>> objects_of_type(const state:
   return objects;
 }
 
-std::vector<std::string> ids_of(const state::State& state) {
-  std::vector<std::string> ids;
+std::vector<std::pair<std::string, nlohmann::json>> all_objects(const state::State& state) {
+  std::vector<std::pair<std::string, nlohmann::json>> all;
   for (const auto& [address, resource] : state.resources) {
     if (address.mode != state::Mode::kManaged) continue;
     for (const auto& [key, instance] : resource.instances) {
       std::vector<state::ObjectPtr> objects{instance.current};
       for (const auto& [deposed, object] : instance.deposed) objects.push_back(object);
       for (const state::ObjectPtr& object : objects) {
-        if (object) ids.push_back(text_at(checked_json(object->attributes), "id"));
+        if (object) all.emplace_back(address.type, checked_json(object->attributes));
       }
     }
   }
+  return all;
+}
+
+std::vector<std::string> ids_of(const state::State& state) {
+  std::vector<std::string> ids;
+  for (const auto& [type, object] : all_objects(state)) ids.push_back(text_at(object, "id"));
   return ids;
 }
 

@@ -18,7 +18,8 @@ locals {
   requests_certificate = var.public_https && var.https_certificate_arn == null
   certificate_arn      = local.requests_certificate ? aws_acm_certificate_validation.this[0].certificate_arn : var.https_certificate_arn
 
-  validated = { for name in keys(local.zone_ids) : (name == var.domain ? "domain" : name) => name if local.requests_certificate }
+  first     = one(terraform_data.first_domain[*].input)
+  validated = { for name in keys(local.zone_ids) : (name == local.first ? "domain" : name) => name if local.requests_certificate }
 
   # ACM asks for the same record for a domain and its wildcard.
   validations = {
@@ -33,6 +34,18 @@ data "terraform_remote_state" "route53" {
 
   config = {
     path = "${path.module}/../route53/terraform.tfstate"
+  }
+}
+
+# The records of this domain have the keys "domain" and "wildcard", and all others their names. No record ever changes
+# its key, which would delete it before it is created again.
+resource "terraform_data" "first_domain" {
+  count = var.public_https ? 1 : 0
+
+  input = var.domain
+
+  lifecycle {
+    ignore_changes = [input]
   }
 }
 
@@ -107,7 +120,7 @@ resource "aws_acm_certificate_validation" "this" {
 }
 
 resource "aws_route53_record" "public" {
-  for_each = { for name in local.records : lookup({ (var.domain) = "domain", "*.${var.domain}" = "wildcard" }, name, name) => name }
+  for_each = { for name in local.records : lookup({ (local.first) = "domain", "*.${local.first}" = "wildcard" }, name, name) => name }
 
   zone_id         = local.zone_ids[contains(keys(local.zone_ids), each.value) ? each.value : regex("\\.(.*)", each.value)[0]]
   name            = each.value

@@ -147,25 +147,18 @@ std::set<std::string> stored_records(Directory& directory, const Plans& plans) {
   return stored;
 }
 
-// The old names' records go before a new certificate is requested. That must not wait for records at another provider.
-void refuse_gap_in_names(const Values& values, const Plans& plans, Diagnostics& diagnostics) {
-  const auto is_address = [](const plan::ResourceChange* change) {
-    return removes(*change) && lang::text_of(change->before, "type") == "A";
-  };
-  if (std::ranges::none_of(changes_of_type(plans, "aws_route53_record"), is_address)) return;
-  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_acm_certificate")) {
-    if (!plan::is_replace(change->action) || lang::text_of(change->before, "status") != "ISSUED") continue;
-    const lang::Value& names = change->before.attribute("subject_alternative_names");
-    for (const PublicDomain& domain : public_domains(values)) {
-      const auto covers = [&](const lang::Value& name) { return name.as_string() == "*." + domain.name; };
-      if (domain.zone != kExternalDns || !names.has_content() || std::ranges::any_of(names.elements(), covers))
-        continue;
-      diagnostics.error("The old names would stop resolving before " + domain.name + " has a certificate",
-                        fmt::format("That certificate waits for a record at your DNS provider. Nothing was changed. "
-                                    "Keep the old values, add \"{}\" = \"external\" to more_domains, and apply that "
-                                    "first.",
-                                    domain.name));
-    }
+// The values may name the cluster's own zone as an existing one, and so have it deleted.
+void refuse_own_zone_as_existing(const Values& values, const Plans& plans, Diagnostics& diagnostics) {
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
+    if (!removes(*change) || !is_public_zone(change->before)) continue;
+    const std::string name = plain_name(lang::text_of(change->before, "name"));
+    const auto is_in_it = [&](const PublicDomain& domain) {
+      return domain.zone == name || domain.zone == lang::text_of(change->before, "id");
+    };
+    if (std::ranges::any_of(public_domains(values), is_in_it))
+      diagnostics.error("The zone " + name + " is the cluster's own, and this plan deletes it",
+                        "Nothing was changed. dns_zone and more_domains must name a zone that terrace has not "
+                        "created. Undo the edit in cluster.tfvars.");
   }
 }
 
@@ -186,7 +179,8 @@ void warn_of_long_certificate(const Plans& plans, Diagnostics& diagnostics) {
 Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
   Diagnostics diagnostics;
   TRY(refuse_second_zones(directory, plans, diagnostics));
-  refuse_gap_in_names(directory.values(), plans, diagnostics);
+  const auto destroys = [](const auto& each) { return each.second->mode == plan::Mode::kDestroy; };
+  if (std::ranges::none_of(plans, destroys)) refuse_own_zone_as_existing(directory.values(), plans, diagnostics);
   warn_of_long_certificate(plans, diagnostics);
   if (public_domains(directory.values()).empty()) return diagnostics;
   std::set<std::string> own_zones;
@@ -248,8 +242,12 @@ Diagnostics deleted_names_warnings(const Plans& plans) {
   }
   std::string addresses;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
-    if (change->action != plan::Action::kDelete || !lang::truth_of(change->before, "allow_overwrite")) continue;
+    if (change->action != plan::Action::kDelete) continue;
     const std::string name = plain_name(lang::text_of(change->before, "name"));
+    if (lang::text_of(change->before, "type") == "NS" && deleted_zones.empty())
+      diagnostics.warning("This plan deletes the delegation of " + name,
+                          "All its names stop resolving, unless another zone or a registrar delegates the domain.");
+    if (!lang::truth_of(change->before, "allow_overwrite")) continue;
     if (!name.starts_with('_')) {
       addresses += "  " + name + "\n";
       continue;

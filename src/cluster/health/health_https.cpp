@@ -78,6 +78,11 @@ std::vector<Problem> https_problems(const HealthFacts& facts) {
     problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "https_missing", "The cluster has no HTTPS",
                         "cluster.tfvars sets public_https, but the workers are not attached to a load balancer.",
                         "terrace up https"});
+  if (std::ranges::any_of(facts.stacks, &StackStatus::lacks_addresses))
+    problems.push_back({Problem::Level::kCritical, HealthArea::kApplications, "https_no_records",
+                        "No public name leads to the cluster",
+                        "The DNS records of the load balancer are missing, or point somewhere else.",
+                        "terrace up https"});
   if (facts.swarm) judge_hosts(*facts.swarm, problems);
   return problems;
 }

@@ -31,6 +31,7 @@ struct StackStatus {
   std::size_t objects = 0;
   plan::Counts counts;
   std::vector<std::string> drifted;  // the address and changed attributes of each drifted object
+  bool lacks_addresses = false;      // it has a listener, but none of the DNS records that should lead to it
   std::vector<std::string> errors;
   std::optional<state::LockInfo> lock;
 };

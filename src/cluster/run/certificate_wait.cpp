@@ -1,12 +1,14 @@
 #include "cluster/run/certificate_wait.h"
 
 #include <fmt/format.h>
+#include <algorithm>
 
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/edits/stack_order.h"
 #include "cluster/names/domains.h"
 #include "cluster/state_values.h"
+#include "lang/members.h"
 
 namespace terrace::cluster {
 
@@ -21,16 +23,28 @@ Task<bool> is_issued(aws::Backend& backend, const state::State& https) {
   co_return described&& text_at(object_at(*described, "Certificate"), "Status") == "ISSUED";
 }
 
+bool deletes_address(const plan::Plan& plan, const plan::Node& node) {
+  if (node.step != plan::Step::kDelete) return false;
+  const plan::ResourceChange& change = plan.changes[node.subject];
+  return plan.resource_of(change).address.type == "aws_route53_record" && lang::text_of(change.before, "type") == "A";
+}
+
 }  // namespace
 
-std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan) {
+bool deletes_addresses(const plan::Plan& plan) {
+  return std::ranges::any_of(plan.graph.nodes(), [&](const plan::Node& node) { return deletes_address(plan, node); });
+}
+
+std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan, bool with_the_wait) {
   for (uint32_t step = 0; step < plan.graph.size(); ++step) {
     const plan::Node& node = plan.graph.nodes()[step];
     if (node.step != plan::Step::kCreate ||
         plan.resource_of(plan.changes[node.subject]).address.type != "aws_acm_certificate_validation")
       continue;
     std::vector<bool> steps = with_needs(plan.graph, {step});
-    steps[step] = false;
+    steps[step] = with_the_wait;
+    for (uint32_t other = 0; other < steps.size(); ++other)
+      steps[other] = steps[other] && !deletes_address(plan, plan.graph.nodes()[other]);
     return steps;
   }
   return {};

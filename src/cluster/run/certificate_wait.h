@@ -9,7 +9,10 @@
 namespace terrace::cluster {
 
 // Returns, by step, whether the plan's wait for its certificate needs it. The result is empty if there is no such wait.
-std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan);
+// It never has the deletion of an address record: old names work until the new ones have a certificate.
+std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan, bool with_the_wait = false);
+
+bool deletes_addresses(const plan::Plan& plan);
 
 // Returns an error that says what is missing, or a warning if DNS can't tell. `https` has the requested certificate. If
 // `has_waited`, returns only a warning with all that ACM needs.

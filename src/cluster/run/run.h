@@ -106,6 +106,8 @@ class StacksRun : public providers::SiblingOutputs {
   Task<void> apply_one(std::string name);
   Task<bool> apply_stack(std::string name, StackRun& run);
   Task<bool> request_certificate(std::string name, StackRun& run);
+  Task<bool> run_certificate_steps(std::string name, bool with_the_wait);
+  Task<void> explain_certificate_wait(std::string name);
   Task<bool> run_steps(std::string name, apply::Options options);
   Task<bool> wait_for_users(std::string name);
   Task<bool> plan_again(std::string name, StackRun& run);

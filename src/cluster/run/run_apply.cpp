@@ -169,6 +169,15 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     const bool may_wait = co_await request_certificate(name, run);
     if (!may_wait) co_return false;
   }
+  if (waits_for_certificate && deletes_addresses(run.operation->run().plan())) {
+    const bool is_issued = co_await run_certificate_steps(name, true);
+    if (!is_issued) {
+      co_await explain_certificate_wait(name);
+      co_return false;
+    }
+    const bool as_shown = co_await plan_again(name, run);
+    if (!as_shown) co_return false;
+  }
   if (!plan::applyable(run.operation->run().plan())) {
     // What the refresh found is saved all the same.
     apply::Options silent;
@@ -191,18 +200,28 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     options.resume = [this, name] { return wait_for_users(name); };
   }
   const bool applied = co_await run_steps(name, std::move(options));
-  if (applied || !waits_for_certificate || interrupt_->requested) co_return applied;
-  const Diagnostics needs = co_await check_certificate_wait(directory_, run.operation->session().state(), true);
+  if (!applied && waits_for_certificate) co_await explain_certificate_wait(name);
+  co_return applied;
+}
+
+Task<void> StacksRun::explain_certificate_wait(std::string name) {
+  if (interrupt_->requested) co_return;
+  const Diagnostics needs =
+      co_await check_certificate_wait(directory_, runs_.at(name)->operation->session().state(), true);
   tell(name, needs);
-  co_return false;
+}
+
+Task<bool> StacksRun::run_certificate_steps(std::string name, bool with_the_wait) {
+  apply::Options options;
+  options.held = steps_before_certificate_wait(*plan_of(name), with_the_wait);
+  if (options.held.empty()) co_return true;
+  options.held.flip();
+  co_return co_await run_steps(name, std::move(options));
 }
 
 // Creates the certificate and its records, and nothing that is billed. Returns whether ACM can issue it.
 Task<bool> StacksRun::request_certificate(std::string name, StackRun& run) {
-  apply::Options options;
-  options.held = steps_before_certificate_wait(run.operation->run().plan());
-  options.held.flip();
-  const bool requested = co_await run_steps(name, std::move(options));
+  const bool requested = co_await run_certificate_steps(name, false);
   if (!requested) co_return false;
   const Diagnostics checked = co_await await_dns(directory_, run.operation->session().state(), dns_timeout_);
   tell(name, checked);

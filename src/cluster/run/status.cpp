@@ -15,6 +15,7 @@
 #include "cluster/run/state_checks.h"
 #include "cluster/states/erased_states.h"
 #include "cluster/states/moved_states.h"
+#include "lang/members.h"
 #include "node/boot/bootstrap.h"
 
 namespace terrace::cluster {
@@ -39,6 +40,18 @@ std::vector<std::string> reverted_attributes(const plan::Drift& drift, const pla
   return names;
 }
 
+bool lacks_addresses(const plan::Plan& plan) {
+  bool has_listener = false, needs_address = false;
+  for (const plan::ResourceChange& change : plan.changes) {
+    const std::string& type = plan.resource_of(change).address.type;
+    has_listener = has_listener || (type == "aws_lb_listener" && change.before.has_content());
+    if (type != "aws_route53_record") continue;
+    if (lang::text_of(change.before, "type") == "A") return false;
+    needs_address = needs_address || lang::text_of(change.after, "type") == "A";
+  }
+  return has_listener && needs_address;
+}
+
 // Sets the status of a stack from its plan. A change to a drifted object counts as drift, not as a changed file.
 void judge(StackStatus& status, const plan::Plan& plan) {
   std::map<std::string, const plan::ResourceChange*> changes;
@@ -57,6 +70,7 @@ void judge(StackStatus& status, const plan::Plan& plan) {
     if (change != changes.end()) changes.erase(change);
   }
   status.counts = plan::count_changes(plan);
+  status.lacks_addresses = status.name == "https" && lacks_addresses(plan);
   bool outputs = std::any_of(plan.outputs.begin(), plan.outputs.end(),
                              [](const auto& output) { return output.second.action != plan::Action::kNoOp; });
   bool by_files = !changes.empty() || (status.drifted.empty() && outputs);

@@ -209,6 +209,8 @@ class OtherStacks(Reports, unittest.TestCase):
         self.s3, follow = world.session(moto.endpoint)("s3"), advice.in_directory(self.terrace)
         self.etcd, self.workers = (self.nodes(role) for role in ("etcd", "worker"))
         follow.fixes("https_missing", "terrace up https")
+        self.terrace("-chdir=stacks/https", "state", "rm", "aws_route53_record.public")
+        follow.fixes("https_no_records", "terrace up https")
         proxy.rewrite = lambda _, content: content.replace(b"<State>healthy<", b"<State>initial<")
         self.assertIn(self.workers[0], follow.run("https_down", "terrace nodes worker"))
 

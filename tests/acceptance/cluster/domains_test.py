@@ -136,9 +136,10 @@ class Domains(Case):
         self.set(more_domains='{ "eu.example.com" = null }')
         self.assertNotIn('validation["domain"]', self.say("up -auto-approve -only https"))
         before = self.cluster.states()
-        self.set(domain='"example.org"', dns_zone='"external"', more_domains="{}")
-        self.assertIn("more_domains", self.say("up -auto-approve https", 1))
-        self.set(domain='"example.com"', dns_zone="null", more_domains='{ "eu.example.com" = null }')
+        for own in zone, "example.com":
+            self.set(dns_zone=f'"{own}"')
+            self.assertIn("is the cluster's own", self.say("up -auto-approve https", 1))
+        self.set(dns_zone="null")
         ended = questions.answer(self.terrace, "down -force all", lambda: self.point(zone, *MAIL))
         self.assertEqual(ended, (1, True))
         self.assertIn("example.com MX", self.say("down -auto-approve -force all", 1))
@@ -155,27 +156,34 @@ class Domains(Case):
         self.assertIn("203.0.113.9", self.say("up -auto-approve -only https", 1))
         self.assertEqual((self.cluster.states(), self.records(zone)), before)
 
-    def test_what_renews_a_certificate_stays_until_its_successor_is_issued(self) -> None:
-        def validations() -> set[tuple[str, str]]:
+    def test_all_records_stay_until_the_new_certificate_is_issued(self) -> None:
+        def names() -> set[tuple[str, str]]:
             zones = [each["Id"] for each in self.route53.list_hosted_zones()["HostedZones"]]
-            return {key for zone in zones for key in self.records(zone) if key[0][0] == "_" or key[1] == "NS"}
+            return {key for zone in zones for key in self.records(zone)}
 
         parent = self.zone_with()
         more = '{ "eu.a.example.com" = null }'
         self.set(domain='"a.example.com"', dns_parent_zone='"example.com"', more_domains=more)
         self.say("up -auto-approve https")
-        needed = validations()
+        needed = names()
         self.point(parent, "example.com.", "CAA", '0 issue "letsencrypt.org"')
         self.set(more_domains="{}")
         for domain in "a", "b", "b":
             self.set(domain=f'"{domain}.example.com"')
             self.say("up -auto-approve https", 1)
-            self.assertEqual(needed - validations(), set())
-        self.assertIn(("a.example.com.", "NS"), self.records(parent))
+            self.assertEqual(needed - names(), set())
         self.point(parent, "example.com.", "CAA", '0 issue "amazon.com"')
-        self.say("up -auto-approve https")
-        self.assertEqual({name for name, _ in validations() if name.endswith("a.example.com.")}, set())
+        policy_users.operator_of(self.terrace, self.moto.endpoint)("up", "-auto-approve", "https")
+        self.assertEqual({name for name, _ in names() if name.endswith("a.example.com.")}, set())
         self.say("plan -detailed-exitcode https")
+
+    def test_a_move_through_more_domains_leaves_the_new_names_alone(self) -> None:
+        self.zone_with()
+        self.set(domain='"a.example.com"', dns_zone='"example.com"', more_domains='{ "b.example.com" = "example.com" }')
+        self.say("up -auto-approve https")
+        self.set(domain='"b.example.com"', more_domains="{}")
+        changed = re.findall(r"aws_route53_record\.(\S+): (?:Creating|Destroying)", self.say("up -auto-approve https"))
+        self.assertEqual(sorted(changed), ['public["wildcard"]', 'validation["domain"]'])
 
     def test_the_policy_covers_a_removed_domain_in_shared_states(self) -> None:
         self.zone_with()

@@ -28,8 +28,9 @@ void add_applied_domains(cluster::Directory& directory, std::vector<std::string>
       return directory.reporter.caution(fmt::format(
           "The state of {} cannot be read, so the policy does not cover domains that have left cluster.tfvars.",
           stack));
-    for (const auto& [address, record] : cluster::objects_of_type(*applied, "aws_route53_record")) {
-      std::string name = cluster::plain_name(text_at(record, "fqdn"));
+    for (const auto& [type, object] : cluster::all_objects(*applied)) {
+      if (type != "aws_route53_record" && type != "aws_route53_zone") continue;
+      std::string name = cluster::plain_name(text_at(object, type == "aws_route53_zone" ? "name" : "fqdn"));
       if (name.starts_with('*') || name.starts_with('_')) name.erase(0, name.find('.') + 1);
       const auto covers = [&](const std::string& domain) { return name == domain || cluster::is_below(name, domain); };
       if (!name.empty() && std::ranges::none_of(domains, covers)) domains.push_back(name);
