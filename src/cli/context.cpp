@@ -119,9 +119,9 @@ std::optional<int> Context::parse(Flags& flags, const Arguments& arguments) cons
   std::optional<int> code = parse(flags, arguments, &rest);
   if (code || rest.empty()) return code;
   return fail("Too many command line arguments",
-              fmt::format("Unexpected argument \"{1}\": \"terrace {0}\" only accepts options. To specify a working "
+              fmt::format("\"terrace {}\" only accepts options. To specify a working "
                           "directory, use the global -chdir option.",
-                          flags.command_name(), rest[0]));
+                          flags.command_name()));
 }
 
 }  // namespace terrace::cli

@@ -1,14 +1,18 @@
 #include "cli/flags.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 
+#include "base/age.h"
 #include "base/duration.h"
 #include "base/file_system.h"
 #include "base/text.h"
+#include "base/try.h"
 #include "diag/render.h"
 
 namespace terrace::cli {
@@ -53,6 +57,11 @@ std::string placed(const std::string& kind, const std::string& value) {
 }
 
 }  // namespace
+
+std::string without_value(std::string_view argument) {
+  const size_t equals = argument.find('=');
+  return equals == std::string_view::npos ? std::string(argument) : std::string(argument.substr(0, equals)) + "=...";
+}
 
 void Flags::set_origin(std::string directory) {
   g_origin = std::move(directory);
@@ -143,7 +152,11 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
       continue;
     }
     std::string name = argument.substr(argument[1] == '-' ? 2 : 1);
-    if (name.empty() || name[0] == '-' || name[0] == '=') return Failure{"bad flag syntax: " + argument};
+    const auto unknown = [&](const std::string& message) {
+      return Failure{reads_secret_ ? fmt::format("argument {} is no flag of this command. {}", at + 1, surplus_advice_)
+                                   : message};
+    };
+    if (name.empty() || name[0] == '-' || name[0] == '=') return unknown("bad flag syntax: " + without_value(argument));
     std::optional<std::string> value;
     if (const size_t equals = name.find('='); equals != std::string::npos) {
       value = name.substr(equals + 1);
@@ -155,7 +168,7 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
         wants_help_ = true;
         return Arguments{};
       }
-      return Failure{"flag provided but not defined: -" + name};
+      return unknown("flag provided but not defined: -" + name);
     }
     if (flag->is_boolean) {
       if (!flag->set(value.value_or("true"))) {
@@ -173,7 +186,25 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
       return Failure{fmt::format("invalid value \"{}\" for flag -{}: parse error{}", *value, name,
                                  flag->value == "DURATION" ? ". Use a number with a unit, such as 5s or 10m" : "")};
   }
+  TRY(check_assignments(names));
   return names;
+}
+
+// Finds the b=2 of "-var a=1 b=2". The command would take it for a stack or a folder, and repeat it in its error.
+Status<std::string> Flags::check_assignments(const Arguments& names) const {
+  static const RE2 kAssignment(R"(^[A-Za-z_][\w-]*=)");
+  const auto assigns =
+      std::ranges::find_if(flags_, [](const Flag& flag) { return flag.value.find("NAME=VALUE") != std::string::npos; });
+  // The ID of "import ADDRESS ID" can have an equals sign.
+  const bool has_id = command_name() == "import" && names.size() == 2 && names[0].find('.') != std::string::npos;
+  if (assigns == flags_.end() || has_id) return {};
+  for (const std::string& name : names) {
+    std::error_code error;
+    if (RE2::PartialMatch(name, kAssignment) && !std::filesystem::exists(placed_path(name), error))
+      return Failure{fmt::format("\"{}\" belongs to no flag. Write -{} before each NAME=VALUE.", without_value(name),
+                                 assigns->name)};
+  }
+  return {};
 }
 
 std::string Flags::help() const {
@@ -210,7 +241,9 @@ Status<> Flags::check_count(const Arguments& given) const {
       "Usage: terrace {}\n\nFor more help on using this command, run:\n  terrace {} -help", usage_, command_name());
   if (given.size() > names.size() && usage_.find("...") == std::string::npos)
     return Failure{Error(Error::kRefused, "Too many command line arguments",
-                         fmt::format("Unexpected argument \"{}\".\n{}", given[names.size()], usage))};
+                         fmt::format("The command got {}, and takes {}.{}{}\n{}", count_text(given.size(), "argument"),
+                                     names.empty() ? "none" : std::to_string(names.size()),
+                                     surplus_advice_.empty() ? "" : " ", surplus_advice_, usage))};
   const auto optional = std::ranges::find_if(names, [](const std::string& word) { return word.starts_with('['); });
   if (std::ssize(given) >= optional - names.begin()) return {};
   return Failure{Error(Error::kRefused, fmt::format("The argument {} is missing", names[given.size()]), usage)};

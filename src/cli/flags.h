@@ -20,6 +20,9 @@ using Arguments = std::vector<std::string>;
 inline constexpr const char* kOptionsHeading = "\nOptions:\n";
 inline constexpr const char* kSubcommandsHeading = "\nSubcommands:\n";
 
+// Returns an argument as a message may repeat it. What follows an equals sign may be a secret, and becomes "...".
+std::string without_value(std::string_view argument);
+
 class Flags {
  public:
   // `usage` is what follows the program's name, "plan [options]"; `description` one or more paragraphs.
@@ -46,6 +49,16 @@ class Flags {
     return *this;
   }
 
+  // Adds a sentence to the error for too many arguments.
+  void advise_on_surplus(std::string advice) { surplus_advice_ = std::move(advice); }
+
+  // The command reads a secret that users may put on the command line. `advice` says where it belongs. The errors then
+  // repeat no unknown flag either.
+  void reads_secret(std::string advice) {
+    advise_on_surplus(std::move(advice));
+    reads_secret_ = true;
+  }
+
   // Where relative paths of the command line start, once the program has changed to another directory.
   static void set_origin(std::string directory);
 
@@ -55,6 +68,7 @@ class Flags {
   // Gives the arguments that are no flags, or what is wrong. -help and -h set wants_help().
   Result<Arguments, std::string> parse(const Arguments& arguments);
   // Compares the number of arguments with the usage line, such as "apps rollback [options] NAME [VERSION]".
+  // The error repeats no argument, because a surplus one may be a secret.
   Status<> check_count(const Arguments& given) const;
   bool wants_help() const { return wants_help_; }
   std::string help() const;
@@ -72,10 +86,13 @@ class Flags {
     bool may_be_empty = false;
   };
   Flags& add(Flag flag);
+  Status<std::string> check_assignments(const Arguments& names) const;
 
   std::string usage_;
   std::string description_;
   std::vector<Flag> flags_;
+  std::string surplus_advice_;
+  bool reads_secret_ = false;
   bool passes_on_ = false;
   bool wants_help_ = false;
 };

@@ -31,6 +31,15 @@ void add_link(std::vector<std::string>& chain, const std::string& link, const ch
 
 }  // namespace
 
+AppProblem missing_file(const std::string& user, const std::string& path) {
+  if (path.starts_with('/') || (clean_path(path) + "/").starts_with("../"))
+    return {fmt::format("{} names {}, which is not in its folder", user, path),
+            "The file is missing, or outside the project. All files of an application must be in its folder, or in its "
+            "git repository."};
+  return {fmt::format("{} names {}, but there is no such file", user, path),
+          "A new clone lacks the files that git ignores. Create the file, or correct the path."};
+}
+
 bool Folder::has(const std::string& path) {
   budget_.spend(kReadingBytes);
   return read_(path).has_value();
@@ -39,9 +48,7 @@ bool Folder::has(const std::string& path) {
 std::string Folder::read(const std::string& path, const std::string& user) {
   budget_.spend(kReadingBytes);
   std::optional<std::string> text = read_(path);
-  if (!text)
-    throw AppProblem{fmt::format("{} names {}, which is not in its folder", user, path),
-                     "Check the path. All files of an application must be in its folder, or in its git repository."};
+  if (!text) throw missing_file(user, path);
   if (seen_.insert(path).second) used_.push_back(path);
   return std::move(*text);
 }

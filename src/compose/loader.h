@@ -16,6 +16,9 @@
 
 namespace terrace::compose {
 
+// Returns the error for a file that a FileReader does not find. `user` is its subject: "The config page".
+AppProblem missing_file(const std::string& user, const std::string& path);
+
 // Reads the files of an application's folder, and records which it has used.
 class Folder {
  public:

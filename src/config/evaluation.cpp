@@ -108,7 +108,8 @@ Value Evaluation::validated_variable(ModuleInstance& module, const std::string& 
     check_rule(rule, Code::kVariableValidation, subject_in(module, "var." + name), module, {}, diagnostics);
     for (std::size_t i = first; i < diagnostics.items().size(); ++i) {
       Diagnostic& failed = diagnostics.items()[i];
-      if (failed.code != Code::kVariableValidation) continue;
+      // One with a brief is of another variable, which this rule has read.
+      if (failed.code != Code::kVariableValidation || !failed.brief.empty()) continue;
       failed.brief = failed.detail;
       failed.detail += fmt::format("\n\nThis was checked by the validation rule at {}.", file_and_range(rule.range));
       failed.subject = module.call != nullptr && module.call->arguments.count(name) != 0

@@ -114,9 +114,7 @@ class Collector {
     std::size_t equals = text.find('=');
     if (equals == std::string::npos) {
       diagnostics_.error("Invalid -var option",
-                         fmt::format("The given -var option \"{}\" is not correctly specified. Must be a variable name "
-                                     "and value separated by an equals sign, like -var=\"key=value\".",
-                                     text));
+                         "A -var option has no equals sign. Write a name and a value, like -var=\"key=value\".");
       return;
     }
     std::string name = text.substr(0, equals);

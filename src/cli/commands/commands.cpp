@@ -12,6 +12,7 @@
 #include "hcl/scanner.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -268,7 +269,11 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
     std::string line(command.name);
     if (command.name == "console" || command.name == "import")
       line += fmt::format(" -var-file=../../{}", cluster::kValuesFile);
-    for (const std::string& argument : arguments) line += " " + argument;
+    static const RE2 kAssignment(R"(^((?:--?(?:var|backend-config)=)?[A-Za-z_][\w-]*=)(?s:.*))");
+    for (std::string argument : arguments) {
+      RE2::Replace(&argument, kAssignment, R"(\1...)");  // the value may be a secret
+      line += " " + argument;
+    }
     return context.refuse("This command works on one stack",
                           fmt::format("Choose the stack with -chdir. For example:\n\n  terrace -chdir=stacks/{} "
                                       "{}\n\nThe stacks are: {}.",
@@ -314,14 +319,22 @@ int run_command(Context& context, const Command& command, const Arguments& argum
   return code;
 }
 
+// The commands of docker compose that "terrace apps" has under another name.
+constexpr std::pair<std::string_view, std::string_view> kComposeCommands[] = {
+    {"up", "deploy"},    {"down", "remove"}, {"rm", "remove"}, {"ps", "status"},
+    {"config", "check"}, {"ls", "list"},     {"cp", "copy"},   {"stats", "top"}};
+
 int unknown_command(const Context& context, std::string_view name) {
   std::vector<std::string_view> names;
   for (const Command& command : commands()) names.push_back(command.name);
-  const std::string_view meant = similar_name(name, names);
+  std::string meant(similar_name(name, names));
+  const auto parent = std::ranges::find_if(
+      commands(), [&](const Command& command) { return subcommands_of(context, command).contains(std::string(name)); });
+  if (parent != commands().end()) meant = fmt::format("{} {}", parent->name, name);
   context.terminal.print_error(
       fmt::format("terrace has no command named \"{}\".{}\n\n"
                   "To see all of terrace's top-level commands, run:\n  terrace -help\n\n",
-                  name, meant.empty() ? "" : fmt::format(" Did you mean \"{}\"?", meant)));
+                  without_value(name), meant.empty() ? "" : fmt::format(" Did you mean \"{}\"?", meant)));
   return 1;
 }
 
@@ -360,8 +373,12 @@ int run_subcommand(Context& context, std::string_view parent, std::string_view d
     }
     std::vector<std::string_view> names;
     for (const Command& command : subcommands) names.push_back(command.name);
-    const std::string_view meant = similar_name(arguments[0], names);
-    context.terminal.print_error(fmt::format("terrace has no command named \"{} {}\".{}\n\n", parent, arguments[0],
+    std::string_view meant = similar_name(arguments[0], names);
+    for (const auto& [composes, ours] : kComposeCommands) {
+      if (parent == "apps" && composes == arguments[0]) meant = ours;
+    }
+    context.terminal.print_error(fmt::format("terrace has no command named \"{} {}\".{}\n\n", parent,
+                                             without_value(arguments[0]),
                                              meant.empty() ? "" : fmt::format(" Did you mean \"{}\"?", meant)));
   }
   context.terminal.print_error(help);
@@ -396,8 +413,8 @@ int run(Context& context, Arguments arguments) {
     } else if (is_help(flag)) {
       break;
     } else {
-      context.terminal.print_error(
-          fmt::format("Unknown global option {}.\n\nTo see all global options, run:\n  terrace -help\n", flag));
+      context.terminal.print_error(fmt::format(
+          "Unknown global option {}.\n\nTo see all global options, run:\n  terrace -help\n", without_value(flag)));
       return 1;
     }
   }

@@ -84,6 +84,10 @@ int no_shells(const Context& context) {
 
 }  // namespace
 
+std::set<std::string> subcommands_of(const Context& context, const Command& command) {
+  return listed(help_of(context, command, {}), kSubcommandsHeading);
+}
+
 std::vector<std::string> completions(Context& context, const std::string& line) {
   std::istringstream typed(line);
   Arguments words;

@@ -253,7 +253,7 @@ int init_command(Context& context, const Arguments& arguments) {
   setup.input = setup.input && !options.json;
   if (is_cluster_directory(context.files))
     return in_each_stack(context, rest, options.json, [&] { return init_here(context, options); });
-  if (!rest.empty()) return too_many_arguments(context, "init", rest[0]);
+  if (!rest.empty()) return too_many_arguments(context, "init");
   if (!from_module.empty() && !copy_module(context, from_module)) return 1;
   return init_here(context, options);
 }
@@ -273,7 +273,7 @@ int get_command(Context& context, const Arguments& arguments) {
   const auto show = [&context](const Diagnostics& found) { context.show(found); };
   const auto get = [&] { return install_modules(context, run, update, print, show) ? 0 : 1; };
   if (is_cluster_directory(context.files)) return in_each_stack(context, rest, false, get);
-  return rest.empty() ? get() : too_many_arguments(context, "get", rest[0]);
+  return rest.empty() ? get() : too_many_arguments(context, "get");
 }
 
 }  // namespace terrace::cli

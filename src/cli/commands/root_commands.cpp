@@ -313,7 +313,7 @@ int plan_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
   if (is_cluster_directory(context.files)) return plan_stacks(context, run, rest);
-  if (!rest.empty()) return too_many_arguments(context, "plan", rest[0]);
+  if (!rest.empty()) return too_many_arguments(context, "plan");
   if (!run.destroy && !has_configuration(context)) return no_configuration(context);
   return RootRun(context, run).plan();
 }
@@ -350,7 +350,7 @@ int destroy_command(Context& context, const Arguments& arguments) {
   if (!run.open_json_file(context)) return 1;
   run.destroy = run.is_destroy = true;
   if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
-  if (!rest.empty()) return too_many_arguments(context, "destroy", rest[0]);
+  if (!rest.empty()) return too_many_arguments(context, "destroy");
   return RootRun(context, run).apply();
 }
 
@@ -366,7 +366,7 @@ int refresh_command(Context& context, const Arguments& arguments) {
   run.refresh_only = true;
   run.auto_approve = true;
   if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
-  if (!rest.empty()) return too_many_arguments(context, "refresh", rest[0]);
+  if (!rest.empty()) return too_many_arguments(context, "refresh");
   if (!has_configuration(context)) return no_configuration(context);
   return RootRun(context, run).apply();
 }

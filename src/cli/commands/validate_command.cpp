@@ -185,7 +185,7 @@ int validate_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   const bool is_cluster = is_cluster_directory(context.files);
-  if (!is_cluster && rest.size() > 1) return too_many_arguments(context, "validate", rest[1]);
+  if (!is_cluster && rest.size() > 1) return too_many_arguments(context, "validate");
   std::vector<std::string> names;
   if (is_cluster) names = chosen_stacks(context, rest);
   if (is_cluster && names.empty()) return 1;

@@ -79,9 +79,7 @@ Diagnostics RunFlags::check(Context& context) {
   for (const config::VariableOption& option : variables) {
     if (option.kind == config::VariableOption::Kind::kValue && option.text.find('=') == std::string::npos)
       diagnostics.error("Invalid -var option",
-                        fmt::format("The given -var option \"{}\" is not correctly specified. Must be a variable name "
-                                    "and value separated by an equals sign, like -var=\"key=value\".",
-                                    option.text));
+                        "A -var option has no equals sign. Write a name and a value, like -var=\"key=value\".");
   }
   for (const auto& [option, addresses] : {std::pair("target", &targets), std::pair("exclude", &excludes)}) {
     for (std::string& text : *addresses) {

@@ -372,7 +372,7 @@ void write_plan_text(const PlanView& view, const ChangeViews& changes, bool colo
   }
   if (!outputs.empty()) {
     text += "\nChanges to Outputs:\n" + outputs;
-    if (shown.empty()) {
+    if (shown.empty() && !view.errored) {
       text += "\n" +
               wrap_words(
                   "You can apply this plan to save these new output values to the state, without changing any "

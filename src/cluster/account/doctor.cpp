@@ -449,7 +449,7 @@ class Examination {
               fmt::format("The stack {} needs this service. Run \"terrace doctor\" again later.", trial.stack));
     }
     if (denied.empty())
-      found(Finding::Level::kOk, "permissions", fmt::format("{} permissions checked, nothing was created", tried));
+      found(Finding::Level::kOk, "permissions", count_text(tried, "permission") + " checked, nothing was created");
     else
       found(Finding::Level::kError, "permissions", fmt::format("missing permissions: {}", fmt::join(denied, ", ")),
             kPolicy);
@@ -662,7 +662,8 @@ class Examination {
       if (is_taken) taken.push_back(std::move(name.text));
     }
     if (checked == 0) co_return;
-    if (taken.empty()) co_return found(Finding::Level::kOk, "names", fmt::format("{} names are free", checked));
+    if (taken.empty())
+      co_return found(Finding::Level::kOk, "names", count_text(checked, "name") + " checked, none is taken");
     found(Finding::Level::kError, "names", fmt::format("names already in use: {}", fmt::join(taken, ", ")),
           "If these resources belong to this cluster, restore its missing state files. Otherwise choose another "
           "cluster_name.");

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 namespace terrace::cluster {
 
@@ -130,15 +131,20 @@ std::vector<VcpuDemand> vcpu_demands(const std::vector<DesiredGroup>& groups, co
 }
 
 Finding quota_finding(const std::string& what, int in_use, int needed, std::optional<double> allowed) {
+  const auto are = [](int count) { return count == 1 ? "is" : "are"; };
+  std::string unit = what;  // such as "VPCs" or "spot vCPUs of G instances"
+  if (needed == 1) RE2::Replace(&unit, "(VPC|vCPU)s", "\\1");
   if (!allowed)
     return {Finding::Level::kWarning, "quota", fmt::format("Cannot read the quota for {}", what),
-            fmt::format("{} are in use, {} more are needed. See Service Quotas in the AWS console.", in_use, needed)};
+            fmt::format("{} {} in use, {} more {} needed. See Service Quotas in the AWS console.", in_use, are(in_use),
+                        needed, are(needed))};
   if (needed > 0 && in_use + needed > *allowed)
     return {Finding::Level::kError, "quota",
-            fmt::format("{} {} are needed, {} are in use, and the quota is {:.0f}", needed, what, in_use, *allowed),
+            fmt::format("{} {} {} needed, {} {} in use, and the quota is {:.0f}", needed, unit, are(needed), in_use,
+                        are(in_use), *allowed),
             kIncreaseQuota};
   return {Finding::Level::kOk, "quota",
-          fmt::format("{} {} needed, {} of {:.0f} in use", needed, what, in_use, *allowed), ""};
+          fmt::format("{} {} needed, {} of {:.0f} in use", needed, unit, in_use, *allowed), ""};
 }
 
 std::vector<Finding> vcpu_findings(const VcpuDemand& demand, std::optional<double> allowed) {

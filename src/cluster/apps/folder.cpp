@@ -62,6 +62,8 @@ Status<AppProblem> check_name(const std::string& name) {
 }  // namespace
 
 Result<AppFolder, AppProblem> AppFolder::open(const Host& host, Processes& processes, FolderOptions options) {
+  // First, because the folder of "-set NAME VALUE" is the value.
+  for (const std::string& each : options.assignments) TRY(check_assignment(each));
   std::error_code error;
   if (!host.files.exists(options.path))
     return Failure{AppProblem{fmt::format("No application in {}", options.path), "There is no such folder."}};
@@ -72,7 +74,6 @@ Result<AppFolder, AppProblem> AppFolder::open(const Host& host, Processes& proce
   const fs::path folder = fs::canonical(options.path, error);
   if (error) return Failure{AppProblem{fmt::format("{} can't be read", options.path), error.message() + "."}};
   options.path = folder.string();
-  for (const std::string& each : options.assignments) TRY(check_assignment(each));
   if (!options.name.empty()) TRY(check_name(options.name));
   TRY(resolve("f", options.files, options));
   TRY(resolve("env-file", options.env_files, options));

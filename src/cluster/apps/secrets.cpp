@@ -158,7 +158,8 @@ Status<> remove_login(Apps& apps, const std::string& host) {
     TRY(remove_long_login(apps, auths, registry));
     // Older commands kept a path after the host.
     if (auths.is_object() && auths.erase(registry) + auths.erase(host) > 0) return {};
-    return refuse("There is no password for " + host, "Nothing was changed.");
+    // A password may precede an @.
+    return refuse("There is no password for " + host.substr(host.rfind('@') + 1), "Nothing was changed.");
   });
 }
 

@@ -184,13 +184,13 @@ class FlagsTest(unittest.TestCase):
         self.terrace("workspace", "select", "default")
         self.terrace("apply", "tfplan")
 
-    def test_a_variable_without_a_value_is_named(self):
+    def test_a_variable_without_a_value_is_refused(self):
         self.write('variable "worker" {\n  default = 1\n}\n')
         self.write("", "cluster/cluster.tfvars")
         self.write('variable "worker" {\n  default = 1\n}\n', "cluster/stacks/a/main.tf")
         for where in (".", "cluster"):
             output = " ".join(self.terrace(f"-chdir={where}", "plan", "-var", "worker", expect=1).split())
-            self.assertIn('The given -var option "worker" is not correctly specified', output)
+            self.assertIn("Invalid -var option", output)
 
     def test_shells_are_told_how_a_line_goes_on(self):
         def after(line, **more):

@@ -44,6 +44,11 @@ TEST(VcpuDemands, SpotAndOtherFamiliesHaveQuotasOfTheirOwn) {
       testing::UnorderedElementsAre("vCPUs: 0 4 0 4", "spot vCPUs: 2 6 0 2", "vCPUs of G and VT instances: 0 4 0 4"));
 }
 
+TEST(QuotaFinding, NumbersAgreeWithTheirWords) {
+  EXPECT_EQ(quota_finding("VPCs", 2, 1, 5).text, "1 VPC needed, 2 of 5 in use");
+  EXPECT_EQ(quota_finding("spot vCPUs", 1, 1, 1).text, "1 spot vCPU is needed, 1 is in use, and the quota is 1");
+}
+
 TEST(VcpuFindings, AreAnErrorExactlyWhenARequiredNodeDoesNotFit) {
   for (int in_use = 0; in_use <= 8; in_use += 2) {
     for (int needed = 0; needed <= 8; needed += 2) {

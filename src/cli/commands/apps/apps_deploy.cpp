@@ -26,6 +26,7 @@ struct FolderFlags {
     flags.text("name", &options.name, "NAME",
                "The application's name. Defaults to the project's name, or else the folder's.");
     flags.list("f", &options.files, "COMPOSE_FILE", "Read this Compose file, and no override file. Can be repeated.");
+    flags.advise_on_surplus("To read several Compose files, write -f before each.");
     flags.list("env-file", &options.env_files, "ENV_FILE",
                "Read the variables from this file, in place of .env. Can be repeated.");
     flags.list(

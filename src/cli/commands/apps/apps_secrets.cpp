@@ -33,12 +33,22 @@ Result<std::string> read_value(Context& context, const std::string& prompt) {
                          fmt::format("The limit is {} bytes, and it has {}.", cluster::kMaxSecretBytes, value.size()));
 }
 
-// Parses, and checks the arguments NAME and KEY.
-std::optional<int> parse_names(Context& context, AppsCommand& command, const Arguments& arguments) {
+constexpr const char* kValueAdvice =
+    "A secret's value is never an argument: \"terrace apps secret set NAME KEY\" asks for it, or reads it from "
+    "standard input.";
+constexpr const char* kPasswordAdvice =
+    "The password is never an argument: the command asks for it, or reads it from standard input.";
+
+// Parses, and checks the arguments NAME and KEY. The errors repeat neither, because a value may be in their place.
+std::optional<int> parse_names(Context& context, Flags& flags, AppsCommand& command, const Arguments& arguments) {
+  flags.reads_secret(kValueAdvice);
   if (auto code = command.parse(arguments)) return code;
-  Status<AppProblem> valid = node::check_app_name(command.rest[0]);
-  if (valid.ok() && command.rest.size() > 1) valid = node::check_secret_key(command.rest[1]);
-  return context.check(cluster::checked(valid)) ? std::nullopt : std::optional(1);
+  if (const Status<AppProblem> name = node::check_app_name(command.rest[0]); !name.ok())
+    return context.fail("Invalid name of an application", name.error().detail + " " + kValueAdvice);
+  if (command.rest.size() == 1) return std::nullopt;
+  if (const Status<AppProblem> key = node::check_secret_key(command.rest[1]); !key.ok())
+    return context.fail("Invalid key", key.error().detail + " " + kValueAdvice);
+  return std::nullopt;
 }
 
 int set_secret_command(Context& context, const Arguments& arguments) {
@@ -48,7 +58,7 @@ int set_secret_command(Context& context, const Arguments& arguments) {
       "the command deploys it and waits. If that fails, the tasks get the earlier value back.");
   AppsCommand command(context, flags);
   command.add_wait_flags();
-  if (auto code = parse_names(context, command, arguments)) return *code;
+  if (auto code = parse_names(context, flags, command, arguments)) return *code;
   const std::string &app = command.rest[0], &key = command.rest[1];
   return command.run(true, [&](Apps& apps) -> Result<int> {
     TRY(cluster::check_unmanaged(apps, app, key));
@@ -64,7 +74,7 @@ int list_secrets_command(Context& context, const Arguments& arguments) {
   Flags flags("apps secret list [options] NAME", "Lists the keys of an application's secrets. Values are never shown.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
-  if (auto code = parse_names(context, command, arguments)) return *code;
+  if (auto code = parse_names(context, flags, command, arguments)) return *code;
   return command.run(false, [&](Apps& apps) -> Status<> {
     const std::vector<cluster::ListedSecret> secrets = TRY(cluster::list_secrets(apps, command.rest[0]));
     nlohmann::ordered_json list = nlohmann::ordered_json::array();
@@ -88,7 +98,7 @@ int remove_secret_command(Context& context, const Arguments& arguments) {
       "apps secret remove [options] NAME KEY",
       "Deletes the stored value of a secret. Running tasks keep the value, but a later deploy that needs it fails.");
   AppsCommand command(context, flags);
-  if (auto code = parse_names(context, command, arguments)) return *code;
+  if (auto code = parse_names(context, flags, command, arguments)) return *code;
   return command.run(true, [&](Apps& apps) -> Status<> {
     TRY(cluster::remove_secret(apps, command.rest[0], command.rest[1]));
     context.print(fmt::format("{} of {} is removed.\n", command.rest[1], command.rest[0]));
@@ -104,7 +114,7 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
   flags.text("url", &form, "FORM", "Change the form of the URL: verified, or plain as older agents wrote it.");
   AppsCommand command(context, flags);
   command.add_wait_flags();
-  if (auto code = parse_names(context, command, arguments)) return *code;
+  if (auto code = parse_names(context, flags, command, arguments)) return *code;
   const std::string& app = command.rest[0];
   if (command.rest[1] != node::kDatabaseSecret)
     return context.fail(fmt::format("Only {} can be rotated", node::kDatabaseSecret),
@@ -148,8 +158,12 @@ int apps_login_command(Context& context, const Arguments& arguments) {
               "Stores the password of a private registry, which is asked for or read from standard input. Running "
               "services get it within seconds.");
   AppsCommand command(context, flags);
+  flags.reads_secret(kPasswordAdvice);
   if (auto code = command.parse(arguments)) return *code;
   const std::string &host = command.rest[0], &user = command.rest[1];
+  if (host.find('@') != std::string::npos || user.find(':') != std::string::npos)
+    return context.fail("Invalid host or user",
+                        std::string("A host has no @, and a user no colon. ") + kPasswordAdvice);
   return command.run(true, [&](Apps& apps) -> Status<> {
     const std::string password = TRY(read_value(context, fmt::format("Password of {}: ", user)));
     TRY(cluster::add_login(apps, host, user + ":" + password));

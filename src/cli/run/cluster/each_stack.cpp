@@ -52,13 +52,13 @@ void print_failed(Context& context, const std::vector<std::string>& failed, std:
         fmt::format("\n{} of {} stacks failed: {}\n", failed.size(), all, fmt::join(failed, ", ")));
 }
 
-int too_many_arguments(Context& context, const std::string& command, const std::string& argument) {
+int too_many_arguments(Context& context, const std::string& command) {
   if (!has_configuration(context) && !is_cluster_directory(context.files))
     return context.fail(cluster::not_a_cluster());
   return context.fail("Too many command line arguments",
-                      fmt::format("Unexpected argument \"{1}\": \"terrace {0}\" accepts names of stacks only in a "
+                      fmt::format("\"terrace {}\" accepts names of stacks only in a "
                                   "cluster directory. To specify a working directory, use the global -chdir option.",
-                                  command, argument));
+                                  command));
 }
 
 }  // namespace terrace::cli

@@ -20,6 +20,6 @@ int in_each_stack(Context& context, const Arguments& names, bool json, const std
 void print_failed(Context& context, const std::vector<std::string>& failed, std::size_t all);
 
 // Rejects an argument of a command that takes stack names only in a cluster directory. Returns exit code 1.
-int too_many_arguments(Context& context, const std::string& command, const std::string& argument);
+int too_many_arguments(Context& context, const std::string& command);
 
 }  // namespace terrace::cli

@@ -30,6 +30,13 @@ namespace terrace::cli {
 
 namespace {
 
+// The outputs of a failed plan don't count: those that it could not evaluate look as if they were removed.
+bool has_changes_to_show(const plan::Plan& plan, bool failed) {
+  if (!failed) return plan::has_changes(plan);
+  const plan::Counts counts = plan::count_changes(plan);
+  return counts.create + counts.update + counts.destroy + counts.import + counts.forget > 0;
+}
+
 // The outputs of the platform's stacks that hold addresses.
 constexpr const char* kAddresses[] = {"deploy_role_arns", "dns_name",    "endpoints",
                                       "name_servers",     "nat_address", "repository_urls"};
@@ -173,15 +180,20 @@ void ClusterRun::show_plan(const std::string& name, Listing listing) {
   if (!run.needs_failed.empty()) return;
   // What could be planned without the network or a permission tells nothing.
   const bool has_plan = run.made && (!run.failed || general_cause(*first_error_of(run.diagnostics)).empty());
-  const bool changes = has_plan && plan::has_changes(run.operation->run().plan()) && !is_brief(name);
+  const bool changes = has_plan && !is_brief(name) && has_changes_to_show(run.operation->run().plan(), run.failed);
   const Diagnostics unseen = errors_.add(name, run.diagnostics);
   if (changes || unseen.has_errors() || (listing == Listing::kFull && !unseen.empty()))
     context_.print(stack_heading(context_, name));
   if (changes) {
     const plan::Plan& plan = run.operation->run().plan();
     const bool color = context_.terminal.color();
-    context_.print(listing == Listing::kFull ? plan_text(plan, registry(name), color, context_.terminal.width())
-                                             : plan_listing(plan, color));
+    if (listing == Listing::kFull) {
+      PlanView view = plan_view(plan, registry(name));
+      if (run.failed) view.outputs_after = view.outputs_before;
+      context_.print(plan_text(view, color, context_.terminal.width()));
+    } else {
+      context_.print(plan_listing(plan, color));
+    }
   }
   context_.show(unseen, access_.stacks().at(name).directory);
 }

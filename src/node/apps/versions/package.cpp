@@ -8,6 +8,7 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/interpolation.h"
+#include "compose/loader.h"
 #include "compose/stack.h"
 #include "compose/yaml.h"
 
@@ -53,9 +54,7 @@ std::string secret_value(const std::string& key, const compose::SecretSource& se
                          const std::set<std::string>& in_clear, const FileReader& read) {
   const std::optional<std::string> value = secret.value ? secret.value : read(secret.file);
   const std::string subject = "The secret " + key;
-  if (!value)
-    throw AppProblem{fmt::format("{} names {}, which is not in its folder", subject, secret.file),
-                     "All files of an application must be in its folder."};
+  if (!value) throw compose::missing_file(subject, secret.file);
   if (value->empty()) throw AppProblem{subject + " is empty", "Docker and Parameter Store need at least one byte."};
   if (value->size() > compose::kMaxSecretBytes)
     throw AppProblem{subject + " is too large", fmt::format("It has {} bytes, and the limit of Parameter Store is {}.",

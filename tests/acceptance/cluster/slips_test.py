@@ -1,0 +1,116 @@
+"""Ordinary slips get one error that says what to type, and that repeats no secret."""
+
+import contextlib
+import re
+import unittest
+
+import cluster
+import world
+
+SECRET = "hunter2"
+ADVICE = "standard input"
+
+
+class Slips(unittest.TestCase):
+    made: cluster.Cluster
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        moto = cls.enterClassContext(contextlib.closing(world.Moto()))
+        cls.made = cls.enterClassContext(contextlib.closing(cluster.Cluster(moto.endpoint, stacks=cluster.ALL)))
+
+    def error(self, line: str, code: int = 1) -> str:
+        output = " ".join(self.made.terrace(*line.split(), expect=code).split())
+        self.assertNotIn(SECRET, output)
+        return output
+
+    def with_values(self, values: str) -> None:
+        path = self.made.directory / "cluster.tfvars"
+        self.addCleanup(path.write_text, path.read_text())
+        path.write_text(path.read_text() + values)
+
+    def test_a_secret_on_the_command_line(self) -> None:
+        for line in (
+            f"secret set shop KEY {SECRET}",
+            f"secret set shop KEY={SECRET}",
+            f"secret set shop KEY -{SECRET}",
+            f"secret set shop KEY ---{SECRET}",
+            f"secret set KEY={SECRET} shop",
+            f"secret set KEY {SECRET}!",
+            f"secret remove shop KEY={SECRET}",
+            f"login example.com ada {SECRET}",
+            f"login example.com ada:{SECRET}",
+            f"login ada:{SECRET}@example.com ada",
+            f"login -p{SECRET} example.com ada",
+        ):
+            with self.subTest(line):
+                self.assertIn(ADVICE, self.error(f"apps {line}"))
+
+    def test_an_assignment_in_the_wrong_place(self) -> None:
+        for line, code in (
+            (f"KEY={SECRET}", 1),
+            (f"-var=a={SECRET} plan", 1),
+            (f"plan ---var=a={SECRET}", 1),
+            (f"plan -var a {SECRET}", 1),
+            (f"plan -var {SECRET}", 1),
+            (f"console -var a={SECRET} -var=b={SECRET}", 1),
+            (f"apps check -set KEY {SECRET}", 1),
+            (f"apps check . -set KEY {SECRET}", 1),
+            (f"apps secret KEY={SECRET}", 127),
+            (f"certs create {SECRET}", 1),
+        ):
+            with self.subTest(line):
+                self.error(line, code)
+
+    def test_a_second_assignment_without_its_flag_in_every_command(self) -> None:
+        pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
+        found = [(name, flag) for name, text in pages for flag in re.findall(r"(?m)^  (-\S+?)=\S*NAME=VALUE", text)]
+        self.assertGreater(len(found), 10)
+        for name, flag in found:
+            with self.subTest(name):
+                self.error(f"{name} {flag} a=1 b={SECRET}")
+
+    def test_a_command_of_another_level_or_of_compose(self) -> None:
+        for line, code, meant in (
+            ("deploy", 1, "apps deploy"),
+            ("logs shop", 1, "apps logs"),
+            ("top", 1, "apps top"),
+            ("snapshots", 1, "etcd snapshots"),
+            ("apps up", 127, "deploy"),
+            ("apps ps", 127, "status"),
+        ):
+            with self.subTest(line):
+                self.assertIn(f'Did you mean "{meant}"?', self.error(line, code))
+
+    def test_two_compose_files_as_arguments(self) -> None:
+        for command in "check", "deploy":
+            self.assertIn("-f before each", self.error(f"apps {command} a.yaml b.yaml"))
+
+    def test_a_file_that_a_new_clone_lacks(self) -> None:
+        for text in (
+            "services: {web: {image: a, env_file: .env}}",
+            "{services: {web: {image: a, configs: [c]}}, configs: {c: {file: .env}}}",
+            "{services: {web: {image: a, secrets: [s]}}, secrets: {s: {file: .env}}}",
+        ):
+            with self.subTest(text):
+                (self.made.directory / "apps/compose.yaml").write_text(text)
+                self.assertIn(".env, but there is no such file", self.error("apps check apps"))
+
+    def test_an_invalid_value_is_not_blamed_on_the_values_that_depend_on_it(self) -> None:
+        self.with_values('domain = "https://apps.example.com"\ndns_parent_zone = "example.com"\npublic_https = true\n')
+        for line in "validate", "plan https":
+            with self.subTest(line):
+                output = self.error(line)
+                self.assertEqual(output.count("Error:"), 1, output)
+                self.assertNotIn("dns_parent_zone", output)
+
+    def test_a_failed_plan_shows_no_outputs(self) -> None:
+        self.made.terrace("up", "-auto-approve", "etcd")
+        self.with_values('etcd_instance_type = "t3.mircro"\n')
+        output = self.error("plan etcd")
+        self.assertIn("t3.mircro", output)
+        self.assertNotIn("Changes to Outputs", output)
+
+
+if __name__ == "__main__":
+    unittest.main()
