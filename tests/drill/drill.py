@@ -1,6 +1,7 @@
 """Runs seeded operations and faults on a lab with real applications, and judges the cluster from outside."""
 
 import argparse
+import bisect
 import collections
 import concurrent.futures
 import contextlib
@@ -97,6 +98,16 @@ class Drill:
             span = f", from {judges.clock(lost[0].ended)} to {judges.clock(lost[-1].ended)}" if lost else ""
             print(f"  well after {time.time() - began:.0f} s; failed requests: {counts or 'none'}{span}", flush=True)
 
+    def print_totals(self) -> None:
+        """Counts each request for the kind of step in which it ended."""
+        steps, beginnings = self.scene.plan.steps, self.scene.history.steps
+        failed = collections.defaultdict(list)
+        for request in self.scene.requests():
+            if number := bisect.bisect(beginnings, request.ended):
+                failed[steps[number - 1].kind].append(bool(request.error))
+        for kind, count in sorted(collections.Counter(step.kind for step in steps).items()):
+            print(f"  {kind}: {count} steps, {len(failed[kind])} requests, {sum(failed[kind])} lost")
+
 
 def main() -> int:
     parser = argparse.ArgumentParser("./terrace-dev drill", description=__doc__)
@@ -109,8 +120,9 @@ def main() -> int:
     print(f"Seed {options.seed}. Members: {plan.members}. Workers: {plan.workers}.", flush=True)
     with contextlib.ExitStack() as cleanups:
         scene = Scene(plan, cleanups)
+        drill = Drill(scene)
         try:
-            Drill(scene).run()
+            drill.run()
         except (AssertionError, subprocess.TimeoutExpired) as error:
             # Also first, for a log that shows only the beginning.
             failure = f"The drill failed: {error}"
@@ -120,6 +132,7 @@ def main() -> int:
             return 1
         failed = [bool(each.error) for each in scene.requests()]
         print(f"The drill passed: {options.steps} steps, {len(failed)} requests, {sum(failed)} lost")
+        drill.print_totals()
     return 0
 
 

@@ -11,6 +11,8 @@ OPERATIONS = (
 )
 DATA_OPERATIONS = ("back_up", "restore", "move", "lose_volume")
 UPKEEP_OPERATIONS = ("restart", "maintenance")
+# These stop an application, or its tasks with volumes, on purpose.
+PLANNED_STOPS = ("remove_and_deploy", "maintenance", "back_up", "restore", "move", "roll", "resize", "reboot")
 FAULTS = (
     *("power_cut", "cut_network", "freeze_docker") * 2,
     *("lose_gossip", "lose_aws", "kill_agent", "kill_proxy", "kill_task", "fill_disk", "terminate"),
@@ -28,6 +30,13 @@ class Step:
     def app(self) -> str:
         """Returns the application of a backup or a restore."""
         return ("notes", "shop", "shop")[self.choice // 13 % 3]
+
+    @property
+    def kind(self) -> str:
+        """Returns the total that the step's requests count for."""
+        if self.operation in PLANNED_STOPS:
+            return "planned stops"
+        return "faults" if self.fault or self.operation in ("lose_node", "lose_volume") else "deploys"
 
     def __str__(self) -> str:
         parts = [self.operation, self.fault and f"{self.fault} ({self.seconds} s)"]
