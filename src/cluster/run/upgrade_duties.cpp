@@ -36,9 +36,8 @@ std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& b
   const std::pair<bool, const char*> duties[] = {
       {is_before_0_3, "Attach the policies of \"terrace permissions\" again."},
       {is_before_0_3,
-       "An empty argument or option is now an error. \"updates hold\", \"updates resume\" and \"etcd backup\" exit "
-       "with 2 "
-       "if they are not confirmed. Check your scripts."},
+       "An empty argument or option is now an error, and more commands exit with 2 if their request is not confirmed. "
+       "Check your scripts."},
       {is_before_0_3 && is_set("protect_data"),
        "With -auto-approve, more commands need -allow-data-loss to delete data. Check your scripts."},
       {is_before_0_3 && has_containers,

@@ -39,7 +39,7 @@ class Blocks(unittest.TestCase):
 
     def test_the_readmes_figures_are_in_the_sections_that_it_links_to(self) -> None:
         rows = re.findall(r"(?m)^\| \[.*\]\((\S+)#(\S+)\) \| (.*\d.*) \|$", read(README))
-        self.assertEqual(len(rows), 3)
+        self.assertEqual(len(rows), 4)
         for page, anchor, result in rows:
             (section,) = re.findall(rf"(?msi)^## {anchor.replace('-', ' ')}\n(.*?)(?=^## |\Z)", read(page))
             number = re.compile(r"\d+(?:\.\d+)?")

@@ -35,8 +35,8 @@ NOT_WRAPPED = ("src/aws/types/", "src/node/", "src/terraced.cpp")
 # Not "nodes", which mostly follows a role. A total or a limit is no count.
 PLURAL = re.compile(
     r"(?<!of )(?<!than )(?<!to )(?<!all )(?<!within )(?<!after )(?<!least )"
-    r"\{\d?\} (?:more \w+s|days|elements|files|lines|members|minutes|names are|objects|permissions|services|stacks|tasks"
-    r"|volumes)\b(?!/)"
+    r"\{\d?\} (?:more \w+s|days|elements|files|lines|members|minutes|names are|objects|permissions|services"
+    r"|stacks|tasks|volumes)\b(?!/)"
 )
 # These have another text for 1, or the number is always larger.
 NEVER_ONE = {

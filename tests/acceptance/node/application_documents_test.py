@@ -84,8 +84,7 @@ class ApplicationDocuments(unittest.TestCase):
             with self.subTest(str(block)):
                 (self.cluster.directory / "apps/example/compose.yaml").write_text(block.text)
                 warnings = json.loads(self.terrace("apps", "check", "-json", "apps/example"))["warnings"]
-                has_external_network = "edge: { external: true }" in block.text
-                self.assertEqual(len(warnings), int(has_external_network), warnings)
+                self.assertEqual(warnings, [])
 
     def test_the_examples_of_values_are_valid(self) -> None:
         pages = (*PAGES, "docs/deploying-from-ci.md", "docs/domains.md")
