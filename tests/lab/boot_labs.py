@@ -118,9 +118,15 @@ class Faults(BootCase):
 
     def test_changed_docker_settings_are_listed_and_take_one_reboot(self) -> None:
         self.edit(DAEMON_JSON, '{"features"', '{"labels": ["step=one"], "features"')
+        units = self.cluster / "nodes/worker/units"
+        (units / "docker.service.d").mkdir()
+        (units / "docker.service.d/50-mine.conf").write_text("[Unit]\nRequires=mine.service\nAfter=mine.service\n")
+        (units / "mine.service").write_text("[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/true\n")
         before = self.started(WORKER, "docker")
         self.push("worker", "-now")
         self.assertIn("/etc/docker/daemon.json", self.until_problem(WORKER, "reboot_pending"))
+        for name in "50-mine.conf", "mine.service":
+            self.assertIn(name, str(self.health(WORKER)["configuration"]["reboot_pending"]))
         self.assertEqual(self.started(WORKER, "docker"), before)
         self.until_operator_sees("reboot_pending")
         self.assertIn("older configuration", self.terrace("roll", "-dry-run", "worker"))

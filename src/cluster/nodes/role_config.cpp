@@ -45,6 +45,8 @@ Status<> apply_config_now(Directory& directory, const std::string& role) {
   TRY(cluster.write(kApplyRequest.of(role), {version}));
   if (role == "etcd") wake_etcd_nodes(cluster);
   directory.reporter.say(fmt::format("The nodes of {} will apply configuration {} within a minute.", role, version));
+  directory.reporter.say(
+      "Changes of Docker, containerd and the mounts wait for each node's reboot. \"terrace status\" lists them.");
   return {};
 }
 

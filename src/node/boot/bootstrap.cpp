@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "node/boot/file_units.h"
 #include "node/boot/hooks.h"
+#include "node/boot/vital_units.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
 #include "records/bucket_store.h"
@@ -36,11 +37,8 @@ std::string sha256_of(const std::string& bytes) {
 }
 
 std::string applied_text(const Applied& applied) {
-  const Json document = {{"version", applied.version},
-                         {"boot", applied.boot},
-                         {"files", applied.files},
-                         {"unsettled", applied.unsettled},
-                         {"removed", applied.removed}};
+  const Json document = {{"version", applied.version},     {"boot", applied.boot},       {"files", applied.files},
+                         {"unsettled", applied.unsettled}, {"removed", applied.removed}, {"waiting", applied.waiting}};
   return json_text(document, 2) + "\n";
 }
 
@@ -55,6 +53,8 @@ Applied parse_applied(const std::string& text) {
     if (path.is_string()) applied.unsettled.push_back(path);
   for (const auto& [path, time] : object_at(document, "removed").items())
     if (time.is_number_integer()) applied.removed[path] = time;
+  for (const auto& [path, unit] : object_at(document, "waiting").items())
+    if (unit.is_string()) applied.waiting[path] = unit;
   return applied;
 }
 
@@ -81,6 +81,7 @@ Bootstrap::Bootstrap(const BootstrapEffects& effects, std::string root, bool sys
       folder_(NodePaths(root_.empty() ? "/" : root_).state + "/configuration") {
   const Result<std::string, FileError> text = effects_.files.read(applied_path());
   if (text.ok()) applied_ = parse_applied(*text);
+  note_waiting_files();  // an earlier agent kept no list
 }
 
 Task<Result<std::string>> Bootstrap::fetch(ObjectAddress object) {
@@ -179,6 +180,15 @@ Task<Status<>> Bootstrap::check_docker_settings(std::string content) {
   co_return Status<>();
 }
 
+void Bootstrap::note_waiting_files() {
+  const VitalUnits vital(effects_.files, root_);
+  const auto add = [&](const std::string& path) {
+    if (std::string unit = vital.reader_of(path); !unit.empty()) applied_.waiting[path] = std::move(unit);
+  };
+  for (const auto& [path, hash] : applied_.files) add(path);
+  for (const auto& [path, time] : applied_.removed) add(path);
+}
+
 void Bootstrap::unsettle(const std::string& path) {
   applied_.version.clear();
   if (std::find(applied_.unsettled.begin(), applied_.unsettled.end(), path) == applied_.unsettled.end())
@@ -255,14 +265,14 @@ Task<void> Bootstrap::restart(std::vector<std::string> changed) {
   std::set<std::string> units;
   bool own = false;
   for (const std::string& path : changed) {
-    own = own || is_agent_file(path);
+    const std::string reader = applied_.waiting.contains(path) ? applied_.waiting.at(path) : "";
+    own = own || (is_agent_file(path) && reader != kAgentUnit);
     const std::string unit = unit_of_file(path);
     const bool went = is_unit_file(path) && !effects_.files.exists(root_ + path);
     const bool is_absent = unit == kEtcdImageUnit && !wanted_.contains(kUnitsFolder + unit);
-    if (unit.empty() || unit == kAgentUnit || went || is_absent) continue;
-    if (waits_for_reboot(path, is_member_)) {
-      effects_.log.write(LogLevel::kInfo, unit + " has changed, and takes effect at the next reboot: " + path);
-    } else {
+    if (!reader.empty()) {
+      effects_.log.write(LogLevel::kInfo, reader + " has changed, and takes effect at the next reboot: " + path);
+    } else if (!unit.empty() && unit != kAgentUnit && !went && !is_absent) {
       units.insert(unit);
     }
   }
@@ -282,15 +292,13 @@ Task<void> Bootstrap::restart(std::vector<std::string> changed) {
 }
 
 WaitingFiles Bootstrap::waiting_files() const {
-  const bool is_member = effects_.files.exists(root_ + kUnitsFolder + kEtcdUnit);
   WaitingFiles files;
-  for (const auto& [path, time] : applied_.removed) {
-    if (waits_for_reboot(path, is_member)) files[path] = WaitingFile{unit_of_file(path), Duration(time)};
-  }
-  for (const auto& [path, hash] : applied_.files) {
-    if (!waits_for_reboot(path, is_member)) continue;
-    const Result<FileInfo, FileError> info = effects_.files.info(root_ + path);
-    if (info.ok()) files[path] = WaitingFile{unit_of_file(path), Duration(info->modified_ns)};
+  for (const auto& [path, unit] : applied_.waiting) {
+    if (const auto removed = applied_.removed.find(path); removed != applied_.removed.end()) {
+      files[path] = WaitingFile{unit, Duration(removed->second)};
+    } else if (const Result<FileInfo, FileError> info = effects_.files.info(root_ + path); info.ok()) {
+      files[path] = WaitingFile{unit, Duration(info->modified_ns)};
+    }
   }
   return files;
 }
@@ -339,10 +347,6 @@ std::string Bootstrap::write_all(const NodeConfiguration& configuration, const s
 
 // Removes what an earlier configuration wrote and this one does not have, unless somebody has changed it.
 Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
-  // Every member takes up a configuration within the same minute: stopped by it, etcd could lose its quorum.
-  const std::string etcd = std::string(kUnitsFolder) + kEtcdUnit;
-  is_member_ = effects_.files.exists(root_ + etcd) ||
-               std::find(applied_.unsettled.begin(), applied_.unsettled.end(), etcd) != applied_.unsettled.end();
   const std::map<std::string, std::string> known = applied_.files;
   for (const auto& [path, hash] : known) {
     if (wanted_.contains(path)) continue;
@@ -351,7 +355,8 @@ Task<void> Bootstrap::remove_unwanted(std::vector<std::string>& changed) {
       unsettle(path);
       if (systemd_ && is_unit_file(path)) co_await end_unit(path);
       if (effects_.files.remove(root_ + path).ok()) changed.push_back(path);
-      if (!unit_of_file(path).empty()) applied_.removed[path] = effects_.clock.wall().count();
+      if (!unit_of_file(path).empty() || applied_.waiting.contains(path))
+        applied_.removed[path] = effects_.clock.wall().count();
     }
     applied_.files.erase(path);
   }
@@ -383,7 +388,12 @@ Task<Status<>> Bootstrap::apply() {
   const Status<FileError> place = effects_.files.make_directories(folder_, 0700);
   if (!place.ok()) note(place.error().message);
   std::vector<std::string> changed;
+  // systemd keeps the relations of the old units until it reloads, also after an interruption. So both sets count.
+  if (!applied_.version.empty())
+    std::erase_if(applied_.waiting, [&](const auto& each) { return !applied_.removed.contains(each.first); });
+  note_waiting_files();
   const std::string missing = write_all(configuration, contents, changed);
+  note_waiting_files();
   for (const ConfiguredUser& user : configuration.users) {
     ConfiguredUser copy = user;
     const Status<> kept = co_await keep_user(std::move(copy));
@@ -417,7 +427,7 @@ Task<Status<>> Bootstrap::apply() {
 Task<void> Bootstrap::end_unit(std::string path) {
   const std::string unit = unit_of_file(path);
   std::vector<std::string> end = {"systemctl", "disable", "--now", unit};
-  if (waits_for_reboot(path, is_member_)) {
+  if (applied_.waiting.contains(path)) {
     std::erase(end, "--now");
     effects_.log.write(LogLevel::kInfo, unit + " was removed, and stops at the next reboot");
   }

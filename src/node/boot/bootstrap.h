@@ -32,11 +32,12 @@ struct BootstrapEffects {
 
 // What was last taken up; /var/lib/terrace/configuration/applied.json holds it.
 struct Applied {
-  std::string version;                       // node_configuration_version(); empty while it is half taken up
-  std::string boot;                          // boot_identity() of when it was taken up
-  std::map<std::string, std::string> files;  // SHA-256 by path: what this node wrote, and may remove
-  std::vector<std::string> unsettled;        // paths that have changed, and whose units do not know of it yet
-  std::map<std::string, int64_t> removed;    // by path, in nanoseconds since 1970; only files that a unit read
+  std::string version;                         // node_configuration_version(); empty while it is half taken up
+  std::string boot;                            // boot_identity() of when it was taken up
+  std::map<std::string, std::string> files;    // SHA-256 by path: what this node wrote, and may remove
+  std::vector<std::string> unsettled;          // paths that have changed, and whose units do not know of it yet
+  std::map<std::string, int64_t> removed;      // by path, in nanoseconds since 1970; only files that a unit read
+  std::map<std::string, std::string> waiting;  // the files whose changes wait for a reboot, with their vital units
 };
 
 // The version of a configuration: the first half of its SHA-256, in hex.
@@ -93,6 +94,8 @@ class Bootstrap {
   Task<std::string> asked_for();
   // One look for the marker, and what follows from it.
   Task<Status<>> look();
+  // Adds the files that vital units read, as the units are on the disk now.
+  void note_waiting_files();
   // What is about to change, before it does.
   void unsettle(const std::string& path);
   // A part that went wrong, where the rest goes on.
@@ -108,7 +111,6 @@ class Bootstrap {
   Applied applied_;
   NodeConfiguration configuration_;  // the last that was taken up
   std::set<std::string> wanted_;     // its files
-  bool is_member_ = false;           // of etcd
   std::string problem_;
   std::optional<Duration> source_failed_;  // monotonic; set while problem_ is that the newest one cannot be used
   std::string refused_;                    // its version, if it could be read

@@ -1,4 +1,4 @@
-// Which unit reads a file of the configuration, and whether a change restarts that unit or waits for a reboot.
+// Which unit reads a file of the configuration.
 #pragma once
 
 #include <string>
@@ -7,6 +7,7 @@ namespace terrace::node {
 
 inline constexpr const char* kUnitsFolder = "/etc/systemd/system/";
 inline constexpr const char* kAgentUnit = "terraced.service";
+inline constexpr const char* kDockerUnit = "docker.service";
 inline constexpr const char* kEtcdUnit = "terrace-etcd.service";
 inline constexpr const char* kEtcdImageUnit = "terrace-etcd-image.service";
 
@@ -16,8 +17,5 @@ std::string unit_of_file(const std::string& path);
 bool is_unit_file(const std::string& path);
 // Whether the agent reads `path` when it starts.
 bool is_agent_file(const std::string& path);
-// All nodes of a role apply a configuration within the same minute. A change therefore waits if its restart would stop
-// etcd on a member, or is too disruptive for any node.
-bool waits_for_reboot(const std::string& path, bool is_member);
 
 }  // namespace terrace::node

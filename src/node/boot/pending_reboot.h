@@ -1,5 +1,6 @@
 // Finds the changes that wait for a reboot: files that are newer than the start of the unit that reads them. That also
-// finds those which an earlier agent wrote, and forgets those whose unit has restarted since.
+// finds those which an earlier agent wrote, and forgets those whose unit has restarted since. For a
+// unit that does not run, such as a new mount, the start of Docker counts.
 #pragma once
 
 #include <map>

@@ -117,7 +117,7 @@ class Bootstrap(OneNode):
         drop_in = {"name": "docker.service", "dropins": [{"name": "10.conf", "contents": "[Service]\n"}]}
         self.configure([], [unit("a.service", "[Unit]\n", enabled=True), drop_in])
         self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
-        self.assertEqual(asked(), ["daemon-reload", "enable a.service", "restart a.service", "try-restart docker.service"])
+        self.assertEqual(asked(), ["daemon-reload", "enable a.service", "restart a.service"])
         drop_in["dropins"][0]["contents"] = "[Service]\nLimitCORE=0\n"
         mount = unit("var-lib-docker.mount", "[Mount]\n", enabled=True)
         self.configure([{"path": "/etc/terrace/etcd.env", "contents": inline("A=1\n")}],
@@ -131,6 +131,42 @@ class Bootstrap(OneNode):
         self.configure([{"path": "/etc/terrace/etcd.env", "contents": inline("A=1\n")}], [drop_in])
         self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
         self.assertEqual(asked(), ["disable --now a.service", "disable terrace-etcd.service", "disable var-lib-docker.mount", "daemon-reload"])
+
+    def test_no_change_restarts_what_containers_stop_with(self) -> None:
+        path, asked = self.systemctl()
+        vital = {
+            "docker.service.d/a.conf": "[Unit]\nRequires=a.service \\\n b.service\n[Service]\nEnvironmentFile=-/etc/docker.d/*.env",
+            "docker.socket.d/a.conf": "[Unit]\nPartOf=c.service",
+            "containerd.service.d/a.conf": "[Service]\nExecStart=/usr/bin/containerd --config=/etc/mine.toml",
+            "a.service": "[Unit]\nBindsTo=d@one.service",
+            "b.service": "", "c.service": "", "d@.service": "", "d@one.service.d/a.conf": "", "by-hand.service": "",
+            "before.service": "[Install]\nRequiredBy=docker.service",
+            "stops.service": "[Unit]\nPropagatesStopTo=b.service",
+            "rival.service": "[Unit]\nConflicts=docker.service",
+            "trust.service": "[Service]\nExecStart=/bin/sh -c 'cp a b && systemctl restart docker'",
+            "service.d/a.conf": "[Unit]\nRequisite=e.service", "e.service": "",
+            "terrace-.service.d/a.conf": "", "var-.mount.d/a.conf": "", "mount.d/a.conf": "", "opt-data.mount": "",
+            "system.slice.d/a.conf": "", "sysinit.target.d/a.conf": "", "flannel.service": "",
+            "/etc/docker.d/proxy.env": "", "/etc/mine.toml": "", "/etc/containerd/config.toml": "",
+        }
+        others = {
+            "user.service": "[Unit]\nRequires=docker.service\nConflicts=shutdown.target\n[Install]\nWantedBy=docker.service",
+            "wrapper.service": "[Service]\nExecStart=/usr/bin/systemctl restart docker-app.service",
+        }
+        self.path("/etc/systemd/system/docker.service.requires").mkdir(parents=True)
+        self.path("/etc/systemd/system/docker.service.requires/by-hand.service").symlink_to("../by-hand.service")
+        paths = {os.path.join("/etc/systemd/system", name) for name in vital}
+        # Added, changed, changed together with the end of each relation, added again, and removed.
+        for step, texts in enumerate([vital, vital, dict.fromkeys(vital, ""), vital, {}]):
+            texts = {name: f"{text}\n# {step}\n" for name, text in (texts | others).items()}
+            self.configure([{"path": os.path.join("/etc/systemd/system", name), "contents": inline(text)}
+                            for name, text in texts.items() if "/" in name],
+                           [{"name": name, "enabled": True, "contents": text} for name, text in texts.items() if "/" not in name])
+            self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
+            self.assertEqual([line for line in asked() if "start " in line or "--now" in line],
+                             [f"restart {name}" for name in others], step)
+            applied = json.loads(self.path("/var/lib/terrace/configuration/applied.json").read_text())
+            self.assertEqual(set(applied["waiting"]), paths, step)
 
     def test_early_in_a_boot_no_hook_runs_and_nothing_restarts(self):
         path, asked = self.systemctl()
