@@ -69,6 +69,11 @@ class ComingBack(BackupCase):
         self.begin_with_writers("-workers=1")
         self.deploy_writers()
         until("status misses a backup", lambda: "backup_none" in self.problems(), 60)
+        # The lab has no ghcr.io, so this node's backup, restore and move need the name on Docker Hub.
+        (worker,) = self.containers(f"shop_{next(iter(DATABASES))}")
+        (image,) = self.swarm.docker(worker, "images", "--format={{.Repository}}:{{.Tag}}", "ghcr.io/restic/*").split()
+        self.swarm.docker(worker, "tag", image, image.removeprefix("ghcr.io/"))
+        self.swarm.docker(worker, "rmi", image)
         backup, early = self.back_up()
         after = self.writers.until_written()
         late = self.writers.until_written()

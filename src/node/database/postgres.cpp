@@ -8,6 +8,7 @@
 #include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "node/runtime/image_sources.h"
 
 namespace terrace::node {
 
@@ -108,7 +109,7 @@ Command Psql::docker_command(std::vector<std::string> arguments) const {
 }
 
 // On Docker's own network, the container cannot get the node's AWS role.
-Command Psql::psql_command(const DatabaseServer& server) const {
+Command Psql::psql_command(const DatabaseServer& server, const std::string& image) const {
   return docker_command({"run",
                          "--rm",
                          "--interactive",
@@ -122,7 +123,7 @@ Command Psql::psql_command(const DatabaseServer& server) const {
                          "--env=PGCONNECT_TIMEOUT=20",
                          "--entrypoint=psql",
                          "--",
-                         image_,
+                         image,
                          "--host=" + server.host,
                          "--port=" + server.port,
                          "--username=" + server.user,
@@ -135,7 +136,17 @@ Command Psql::psql_command(const DatabaseServer& server) const {
 }
 
 Task<Status<>> Psql::run(DatabaseServer server, std::string script) {
-  Command command = psql_command(server);
+  const Status<> ran = co_await run_image(image_, server, script);
+  const std::string second = second_source(image_);
+  if (ran.ok()) co_return ran;
+  if (ran.error().code != Error::kNotFound || second.empty()) co_return Failure{ran.error().message};
+  const Status<> again = co_await run_image(second, std::move(server), std::move(script));
+  if (again.ok() || again.error().code != Error::kNotFound) co_return again;
+  co_return Failure{fmt::format("{}; {}", ran.error().message, again.error().message)};
+}
+
+Task<Status<>> Psql::run_image(std::string image, DatabaseServer server, std::string script) {
+  Command command = psql_command(server, image);
   command.input = server.password + "\n" + script;  // without a terminal, psql reads its password here, once
   std::string output;
   const std::function<void(std::string_view)> append = [&output](std::string_view bytes) { output += bytes; };
@@ -145,6 +156,9 @@ Task<Status<>> Psql::run(DatabaseServer server, std::string script) {
   // A container outlives a timeout, and an agent that was killed.
   command = docker_command({"rm", "--force", "--volumes", container_});
   (void)co_await processes_.run(std::move(command), append);
+  // Docker ends a pull with a line of status.
+  if (output.find("Unable to find image") != std::string::npos && output.find("\nStatus: ") == std::string::npos)
+    co_return fail_with(Error::kNotFound, cause);
   co_return Failure{cause};
 }
 

@@ -36,7 +36,9 @@ class Psql {
 
  private:
   Command docker_command(std::vector<std::string> arguments) const;
-  Command psql_command(const DatabaseServer& server) const;
+  Command psql_command(const DatabaseServer& server, const std::string& image) const;
+  // Fails with kNotFound if the image could not be pulled.
+  Task<Status<>> run_image(std::string image, DatabaseServer server, std::string script);
 
   Processes& processes_;
   std::string docker_socket_;

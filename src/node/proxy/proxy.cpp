@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "node/runtime/background_task.h"
+#include "node/runtime/image_sources.h"
 
 namespace terrace::node {
 
@@ -15,7 +16,6 @@ using Words = std::vector<std::string>;
 
 constexpr const char* kLoadedFile = "haproxy.cfg";
 constexpr const char* kCheckedFile = "next.cfg";
-constexpr std::string_view kOfficialImagesInEcr = "public.ecr.aws/docker/library/";
 constexpr Duration kProxyPollInterval = std::chrono::seconds(2);
 constexpr Duration kProxyIdleInterval = std::chrono::seconds(5);  // while HTTPS is off
 constexpr Duration kProxyPauseAfterStep = std::chrono::milliseconds(300);
@@ -112,18 +112,17 @@ Task<Status<>> Proxy::check_routes(Routes routes) {
   Words command = haproxy_command({"--rm", "--network=none"}, kCheckedFile);
   command.emplace_back("-c");
   const Status<> checked = co_await docker(command);
-  if (checked.ok() || !parts_.image.starts_with(kOfficialImagesInEcr)) co_return checked;
-  const Status<> pulled = co_await pull_from_docker_hub();
+  if (checked.ok() || second_source(parts_.image).empty()) co_return checked;
+  const Status<> pulled = co_await pull_from_second_source();
   if (!pulled.ok()) co_return checked;
   co_return co_await docker(std::move(command));
 }
 
-// ECR's gallery mirrors Docker's official images, so a new node does not depend on either alone.
-Task<Status<>> Proxy::pull_from_docker_hub() {
+Task<Status<>> Proxy::pull_from_second_source() {
   Words command = {"image", "inspect", "--", parts_.image};
   const Status<> present = co_await docker(command);
   if (present.ok()) co_return Failure{"the node has the image"};
-  const std::string original = "docker.io/library/" + parts_.image.substr(kOfficialImagesInEcr.size());
+  const std::string original = second_source(parts_.image);
   command = {"pull", "--quiet", "--", original};
   CO_TRY(co_await docker(command));
   command = {"tag", "--", original, parts_.image};

@@ -60,7 +60,7 @@ class Proxy {
   Task<Result<bool>> pass();
   Task<Status<>> read_routes();
   Task<Status<>> check_routes(Routes routes);
-  Task<Status<>> pull_from_docker_hub();
+  Task<Status<>> pull_from_second_source();
   Task<Status<>> observe();
   Task<void> inspect_failed_connections();
   Task<HttpResult> ask(const std::string& path);

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/loop.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
@@ -15,6 +16,7 @@
 #include "node/apps/data/restore_scope.h"
 #include "node/apps/volumes/copies.h"
 #include "node/database/postgres.h"
+#include "node/runtime/image_sources.h"
 
 namespace terrace::node {
 namespace data_jobs_test {
@@ -400,6 +402,57 @@ TEST(DataJobs, AServerIsDumpedByItsOwnClientAndLoadedByOneThatReadsOlderDumps) {
   EXPECT_THAT(postgres_image(15, true), testing::EndsWith(":15-alpine"));
   EXPECT_EQ(postgres_image(15, false), kDefaultPsqlImage);
   EXPECT_THAT(postgres_image(18, false), testing::EndsWith(":18-alpine"));
+}
+
+TEST(DataJobs, ANodeStaysWithTheRegistryThatHasNotFailedLast) {
+  for (const std::string& first :
+       {std::string(kDefaultResticImage), postgres_image(15, true), postgres_image(18, false)}) {
+    const std::string second = second_source(first);
+    ASSERT_THAT(second, testing::StartsWith("docker.io/"));
+    EXPECT_EQ(second_source(second), first);
+    std::vector<node::Run> runs;
+    const auto after = [&](const char* instance, const std::string& why) {
+      runs.push_back({.app = "shop", .id = "1", .service = "backup", .instance = instance, .why = why});
+      return image_for_node(first, "i-a", runs);
+    };
+    EXPECT_EQ(after("i-b", "No such image: " + first), first);
+    EXPECT_EQ(after("i-a", "No such image: " + first + "-other"), first);
+    EXPECT_EQ(after("i-a", "No such image: " + first), second);
+    EXPECT_EQ(after("i-a", "exit code 1"), second);
+    EXPECT_EQ(after("i-a", "No such image: " +
+                               second.substr(second.rfind(first == kDefaultResticImage ? "restic/" : "postgres"))),
+              first);
+  }
+  const node::Run failed{
+      .app = "shop", .id = "1", .service = "backup", .instance = "i-a", .why = "No such image: own/restic:1"};
+  EXPECT_EQ(image_for_node("own/restic:1", "i-a", {failed}), "own/restic:1");
+}
+
+// Plays `docker run`, where ECR's gallery does not respond or psql fails.
+struct PsqlRuns final : Processes {
+  std::string first_output;
+  std::vector<std::string> images;
+  Task<Result<ExitStatus, std::string>> execute(Command command,
+                                                std::function<void(std::string_view)> output) override {
+    if (command.arguments[1] != "run") co_return ExitStatus();
+    images.push_back(*(std::ranges::find(command.arguments, "--") + 1));
+    if (images.size() > 1) co_return ExitStatus();
+    output(first_output);
+    co_return Failure{std::string("it has failed")};
+  }
+};
+
+TEST(DataJobs, PsqlTakesTheSecondRegistryOnlyIfItsScriptHasNotBegun) {
+  for (const bool is_pulled : {false, true}) {
+    PsqlRuns docker;
+    docker.first_output = std::string("Unable to find image 'a' locally\n") +
+                          (is_pulled ? "Status: Downloaded newer image for a\nERROR: no\n" : "docker: no such host\n");
+    Psql psql(docker, "socket", "");
+    SystemClock clock;
+    Loop loop(clock, nullptr);
+    EXPECT_EQ(loop.run(psql.run(DatabaseServer(), "SELECT 1")).ok(), !is_pulled);
+    EXPECT_EQ(docker.images.back(), is_pulled ? kDefaultPsqlImage : second_source(kDefaultPsqlImage));
+  }
 }
 
 TEST(DataJobs, AMonthHasDailyBackupsAndWeeklyChecksAndKeepsTheNewest) {

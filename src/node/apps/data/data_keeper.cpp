@@ -72,8 +72,10 @@ Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
   if (job == nullptr || run_of(*job).id != run.id) co_return fail_with(Error::kRefused, "its job no longer needs it");
   const auto state = book_.value().apps.find(run.app);
   const std::string key = state == book_.value().apps.end() ? "" : state->second.key;
+  const std::string instance = job->step().instance;
   Result<RunAccess> access = co_await access_.access_for(*job, parts_.stacks.settings().backups, key);
   if (!access.ok()) co_return Failure{access.error()};
+  access->image = image_for_node(access->image, instance, parts_.runs.book().runs);
   co_return data_run_spec(view(), book_.value(), *job, std::move(*access));
 }
 

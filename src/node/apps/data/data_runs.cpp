@@ -16,6 +16,7 @@
 #include "node/apps/data/writer_pause.h"
 #include "node/docker/labels.h"
 #include "node/docker/volume.h"
+#include "node/runtime/image_sources.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -198,6 +199,16 @@ Result<std::map<std::string, std::string>> libpq_variables(const std::string& ur
                                             {"PGDATABASE", percent_decode(database)},
                                             {"PGSSLMODE", "require"},
                                             {"PGCONNECT_TIMEOUT", "20"}};
+}
+
+std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs) {
+  const std::string second = second_source(image);
+  bool takes_second = false;
+  for (const Run& run : runs) {
+    if (run.instance == instance && is_missing_image(run.why, takes_second ? second : image))
+      takes_second = !takes_second;
+  }
+  return takes_second && !second.empty() ? second : image;
 }
 
 Result<Json> data_run_spec(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
