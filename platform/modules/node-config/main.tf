@@ -57,12 +57,13 @@ locals {
 
   # A file overrides one with the same path in an earlier folder. A template that renders to nothing creates no file.
   # Line endings become LF, however they were saved. templatefile drops a byte order mark.
-  files = merge([
+  layers = [
     for sources in local.sources : {
       for path, source in sources : path => replace(templatefile(source, local.values), "\r\n", "\n")
       if !can(regex(local.leftover, path)) && (trimspace(templatefile(source, local.values)) != "" || file(source) == "")
     }
-  ]...)
+  ]
+  files = merge(concat(local.layers, [{ (local.docker_path) = local.docker_text }])...)
 
   units = merge([
     for folder in local.folders : {

@@ -7,6 +7,7 @@
 
 #include "cluster/node_config/docker_settings.h"
 #include "cluster/node_config/paths.h"
+#include "cluster/node_config/requirements.h"
 #include "cluster/node_config/sources.h"
 #include "cluster/node_config/unit_relations.h"
 #include "cluster/node_config/unit_rules.h"
@@ -14,6 +15,7 @@
 #include "cluster/state_values.h"
 #include "lang/members.h"
 #include "node/boot/ignition.h"
+#include "node/boot/unit_text.h"
 
 namespace terrace::cluster::node_config {
 
@@ -28,10 +30,15 @@ struct PlannedConfiguration {
   bool is_sensitive;
 };
 
+std::string text_variable(const plan::Plan& plan, const std::string& name) {
+  const auto found = plan.variables.find(name);
+  if (found == plan.variables.end()) return {};
+  const lang::Value& value = found->second.value;
+  return value.has_content() && value.type() == lang::Type::string() ? value.as_string() : "";
+}
+
 std::string system_of_plan(const plan::Plan& plan, const std::string& configuration) {
-  const auto os = plan.variables.find("os");
-  if (os != plan.variables.end() && os->second.value.has_content() && os->second.value.type() == lang::Type::string())
-    return os->second.value.as_string();
+  if (std::string os = text_variable(plan, "os"); !os.empty()) return os;
   const std::string system = node::system_of_configuration(configuration);
   return system.empty() ? node::kFlatcar : system;
 }
@@ -54,6 +61,27 @@ std::vector<PlannedConfiguration> planned_configurations(const Plans& plans) {
   return found;
 }
 
+FinalSettings uploaded_settings(const PlannedConfiguration& planned) {
+  if (node::system_of_configuration(planned.before) != planned.system) return {};
+  std::vector<Problem> ignored;
+  const Entries entries = read_document(planned.before, ignored);
+  NodeFiles files(entries, planned.system, ignored);
+  return final_settings(files, planned.role, docker_start(files, ignored), ignored);
+}
+
+void check_settings(const PlannedConfiguration& planned, const Entries& entries, std::vector<Problem>& problems) {
+  NodeFiles files(entries, planned.system, problems);
+  const DockerStart docker = docker_start(files, problems);
+  check_docker_settings(docker, docker_version(planned.system, text_variable(*planned.plan, "update_channel")),
+                        problems);
+  check_requirements(final_settings(files, planned.role, docker, problems), uploaded_settings(planned), problems);
+  for (const auto& [path, entry] : entries) {
+    if (path.starts_with("/etc/terrace/hooks.d/") && node::restarts_docker(entry.text.value_or("")))
+      Problems(problems, "", "A hook may stop the containers of all nodes at once")
+          .warning({path}, "The hook restarts Docker, and all nodes run it in the same minute. Remove that command.");
+  }
+}
+
 Diagnostics check_content(FileSystem& files, const PlannedConfiguration& planned) {
   std::vector<Problem> problems;
   const Entries entries = read_document(planned.after, problems);
@@ -66,7 +94,7 @@ Diagnostics check_content(FileSystem& files, const PlannedConfiguration& planned
   for (const auto& [name, unit] : units) check_unit(unit, entries, planned.system, of_units);
   check_unit_names(units, of_units);
   check_unit_order(units, of_units);
-  check_docker_settings(entries, units.at("docker.service"), planned.system, problems);
+  if (!entries.empty()) check_settings(planned, entries, problems);
 
   const Sources sources(files, planned.role, planned.system);
   Diagnostics diagnostics = entries.empty() ? Diagnostics() : sources.check_left_out(entries);
@@ -150,6 +178,15 @@ Diagnostics check_plans(FileSystem& files, const stacks::StackGraph& stacks, con
   }
   diagnostics.append(check_source_folders(files, roles));
   return diagnostics;
+}
+
+void advise_on_templates(Diagnostics& diagnostics) {
+  for (Diagnostic& each : diagnostics.items()) {
+    if (matches(each.detail, R"((?s).*/node-config/[.][.]/[.][.]/nodes/.*:\d+,\d+.*)"))
+      each.detail +=
+          "\n\nEvery file under nodes/ is a template. For systemd or a shell, write $${NAME} instead of ${NAME}, and "
+          "%%{ instead of %{.";
+  }
 }
 
 }  // namespace terrace::cluster::node_config

@@ -11,4 +11,7 @@ namespace terrace::cluster::node_config {
 // is already in the bucket gets only warnings. The working directory is the cluster's.
 Diagnostics check_plans(FileSystem& files, const stacks::StackGraph& stacks, const Plans& plans);
 
+// Adds advice to the errors of templates under nodes/, whose authors may not know that they write a template.
+void advise_on_templates(Diagnostics& diagnostics);
+
 }  // namespace terrace::cluster::node_config

@@ -1,69 +1,60 @@
 #include "cluster/node_config/docker_flags.h"
 
 #include <algorithm>
+#include <map>
+#include <span>
 
-#include "base/text.h"
-#include "cluster/node_config/unit_values.h"
 #include "cluster/node_config/words.h"
+#include "node/boot/file_units.h"
 
 namespace terrace::cluster::node_config {
 
 namespace {
 
-std::vector<std::string> words_or_none(const std::string& value) {
-  return unquoted_words(value).value_or(std::vector<std::string>());
-}
-
-std::map<std::string, std::string> environment_of(const Unit& unit, const Entries& entries) {
-  std::map<std::string, std::string> variables;
-  const auto assign = [&](const std::string& text) {
-    if (const size_t equals = text.find('='); equals != std::string::npos)
-      variables[text.substr(0, equals)] = text.substr(equals + 1);
-  };
-  for (const Setting& setting : unit.all("Environment")) std::ranges::for_each(words_or_none(setting.value), assign);
-  for (const Setting& setting : unit.all("EnvironmentFile")) {
-    const std::string path = setting.value.substr(setting.value.starts_with('-') ? 1 : 0);
-    for (const std::string& line : split(text_in(entries, path), '\n')) assign(joined(words_or_none(line), " "));
-    // The script writes this file when the node runs.
-    if (path == "/run/flannel/docker.env" && entries.contains("/etc/terrace/connect-flannel"))
-      assign("DOCKER_OPTS=--bip --mtu");
+std::vector<DockerFlag> flags_in(std::span<const Given> words) {
+  static const std::map<char, std::string> kShort = {{'b', "bridge"},        {'D', "debug"},     {'G', "group"},
+                                                     {'H', "host"},          {'l', "log-level"}, {'p', "pidfile"},
+                                                     {'s', "storage-driver"}};
+  std::vector<DockerFlag> flags;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i].value;
+    DockerFlag& flag = flags.emplace_back(DockerFlag{"", word, words[i].place});
+    if (word.size() < 2 || word[0] != '-') continue;
+    const size_t end = word[1] == '-' ? std::min(word.find('='), word.size()) : 2;
+    flag.name = word[1] == '-'             ? word.substr(2, end - 2)
+                : kShort.contains(word[1]) ? kShort.at(word[1])
+                                           : word.substr(1, 1);
+    flag.value = word.substr(end < word.size() && word[end] == '=' ? end + 1 : end);
+    flag.has_next_word = end == word.size() && i + 1 < words.size() && !words[i + 1].value.starts_with('-');
+    if (flag.has_next_word) flag.value = words[++i].value;
   }
-  return variables;
-}
-
-std::vector<std::string> expanded_command(const Unit& unit, const Entries& entries) {
-  std::map<std::string, std::string> variables = environment_of(unit, entries);
-  std::vector<std::string> words;
-  for (std::string word : words_or_none(unit.last("ExecStart").value)) {
-    if (!word.starts_with('$')) {
-      words.push_back(std::move(word));
-      continue;
-    }
-    std::erase_if(word, [](char each) { return each == '$' || each == '{' || each == '}'; });
-    std::ranges::move(words_or_none(variables[word]), std::back_inserter(words));
-  }
-  return words;
+  return flags;
 }
 
 }  // namespace
 
-std::map<std::string, std::string> docker_flags(const Unit& docker, const Entries& entries) {
-  static const std::map<char, std::string> kShort = {{'b', "bridge"},        {'D', "debug"},     {'G', "group"},
-                                                     {'H', "host"},          {'l', "log-level"}, {'p', "pidfile"},
-                                                     {'s', "storage-driver"}};
-  const std::vector<std::string> words = expanded_command(docker, entries);
-  std::map<std::string, std::string> flags;
-  for (size_t i = 0; i < words.size(); ++i) {
-    const std::string& word = words[i];
-    const size_t equals = word.find('=');
-    const std::string next = i + 1 < words.size() && !words[i + 1].starts_with('-') ? words[i + 1] : "";
-    const std::string value = equals == std::string::npos ? next : word.substr(equals + 1);
-    if (word.starts_with("--"))
-      flags[word.substr(0, equals).substr(2)] = value;
-    else if (word.size() > 1 && word[0] == '-' && kShort.contains(word[1]))
-      flags[kShort.at(word[1])] = value;
+std::string DockerStart::value_of(const std::string& flag) const {
+  const auto found = std::ranges::find(flags.rbegin(), flags.rend(), flag, &DockerFlag::name);
+  return found == flags.rend() ? "" : found->value;
+}
+
+DockerStart docker_start(NodeFiles& files, std::vector<Problem>& all) {
+  const Unit docker = loaded_unit(node::kDockerUnit, files);
+  DockerStart start{{}, environment_of(docker, files), {}};
+  const std::vector<Given> words = expanded_command(docker, start.variables);
+  const auto program =
+      std::ranges::find_if(words, [](const Given& each) { return matches(each.value, R"(-?(\S*/)?dockerd)"); });
+  if (program != words.end()) {
+    start.flags = flags_in({program + 1, words.end()});
+  } else if (!words.empty()) {
+    Problems(all, "", "Docker's flags cannot be checked")
+        .warning(docker.last("ExecStart").place,
+                 "The command is not dockerd. Start dockerd without a script or a shell.");
   }
-  return flags;
+  const std::string named = start.value_of("config-file");
+  const std::string path = named.empty() ? kDaemonJson : named;
+  start.settings = files.read(path).value_or(NodeFile{path, ""});
+  return start;
 }
 
 }  // namespace terrace::cluster::node_config

@@ -8,7 +8,6 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "cluster/node_config/docker_flags.h"
 #include "cluster/node_config/words.h"
 #include "node/boot/ignition.h"
 
@@ -18,8 +17,10 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kDaemonJson = "/etc/docker/daemon.json";
-constexpr const char* kKeysOfDocker29 = "firewall-backend bridge-accept-fwmark min-api-version nri-opts";
+// LTS has Docker 26, so what came with 27 counts as 28's.
+constexpr const char* kKeysOfDocker28 = "allow-direct-routing bip6 host-gateway-ips ip-forward-no-drop";
+constexpr const char* kKeysOfDocker29 =
+    "apparmor-profile firewall-backend bridge-accept-fwmark min-api-version nri-opts";
 
 bool all_are(const Json& values, Json::value_t type) {
   return std::all_of(values.begin(), values.end(), [&](const Json& each) { return each.type() == type; });
@@ -37,7 +38,8 @@ constexpr std::array kKeyTypes = {
             "ip6tables iptables ipv6 live-restore no-new-privileges raw-logs rootless selinux-enabled tls tlsverify "
             "userland-proxy"},
     KeyType{"a string", [](const Json& value) { return value.is_string(); },
-            "bip bip6 bridge bridge-accept-fwmark cgroup-parent containerd containerd-namespace "
+            "api-cors-header apparmor-profile bip bip6 bridge bridge-accept-fwmark "
+            "cgroup-parent containerd containerd-namespace "
             "containerd-plugins-namespace data-root default-cgroupns-mode default-gateway default-gateway-v6 "
             "default-ipc-mode default-runtime exec-root firewall-backend fixed-cidr fixed-cidr-v6 group "
             "host-gateway-ip http-proxy https-proxy init-path ip log-driver log-format log-level metrics-addr "
@@ -101,42 +103,61 @@ bool fits(const std::string& text, std::string pattern) {
   return matches(text, pattern);
 }
 
-// Returns the key of daemon.json that sets the same as a flag, if the names differ by more than a plural's s.
-std::string key_of_flag(const std::string& flag) {
-  if (flag == "add-runtime") return "runtimes";
-  return flag.ends_with("registry") ? flag.substr(0, flag.size() - 1) + "ies" : flag;
+const KeyType* type_of_key(const std::string& key) {
+  const auto* type = std::ranges::find_if(kKeyTypes, [&](const KeyType& each) { return is_one_of(key, each.keys); });
+  return type == kKeyTypes.end() ? nullptr : type;
+}
+
+size_t line_at(std::string_view text, size_t offset) {
+  return 1 + static_cast<size_t>(std::ranges::count(text.substr(0, offset), '\n'));
 }
 
 class DaemonCheck {
  public:
-  DaemonCheck(std::string text, std::vector<Problem>& all)
-      : text_(std::move(text)),
+  DaemonCheck(const DockerStart& start, int version, std::vector<Problem>& all)
+      : start_(start),
+        text_(start.settings.text),
+        version_(version),
         settings_(trim(text_).empty() ? Json::object() : checked_json(text_)),
         problems_(all, "Docker would not work on the nodes", "Docker may not work on the nodes") {}
 
   // Returns whether all keys are known and have values of their types.
-  bool check_keys(const std::string& system) {
+  bool check_keys() {
     if (!settings_.is_object()) {
-      problems_.error({kDaemonJson, line_of_syntax_error()},
+      problems_.error({start_.settings.path, line_of_syntax_error()},
                       "The file is not a valid JSON object. Look for a comment, or a missing or trailing comma.");
       return false;
     }
     bool are_valid = true;
-    for (const auto& item : settings_.items()) are_valid = check_key(item.key(), item.value(), system) && are_valid;
+    for (const auto& item : settings_.items()) are_valid = check_key(item.key(), item.value()) && are_valid;
     return are_valid;
   }
 
-  void check_flags(const std::map<std::string, std::string>& flags) {
-    for (const auto& [flag, value] : flags) {
-      for (const std::string& key : {key_of_flag(flag), flag + "s"}) {
-        if (settings_.contains(key))
-          error(key, fmt::format("docker.service also sets \"{}\", with the flag --{}. Remove the key.", key, flag));
-      }
+  void check_flag(const DockerFlag& flag) {
+    const std::string key = key_of_flag(flag.name);
+    if (flag.name.empty() || (is_switch(key) && flag.has_next_word))
+      return problems_.error(flag.place, "dockerd takes only flags. Write each as --NAME or --NAME=VALUE.");
+    if (is_one_of(flag.name, "add-runtime config-file")) return;
+    if (key.empty()) return problems_.error(flag.place, "dockerd has no flag " + flag.name + ". Remove it.");
+    if (flag.name == "feature" && version_ < 28) return report_version(flag.place, flag.name, 28);
+    // --host-gateway-ip is older than its key.
+    if (flag.name != "host-gateway-ip") check_version(flag.place, key);
+    for (const std::string& each : key == "dns" ? split(flag.value, ',') : std::vector{flag.value})
+      check_value(flag.place, key, each);
+    const bool is_of_system = flag.place.path.empty();
+    for (const std::string& each : {key, flag.name}) {
+      if (!settings_.contains(each) && !object_at(settings_, "proxies").contains(each)) continue;
+      // The platform's own keys are merged into daemon.json, so the flag is what can go.
+      const bool keeps_key = !is_of_system && is_one_of(key, "features log-opts");
+      problems_.error(keeps_key ? flag.place : place_of(each),
+                      fmt::format("daemon.json has \"{}\", and docker.service has the flag --{}. {}", each, flag.name,
+                                  keeps_key ? "Move the flag's value into daemon.json." : "Remove the key."));
     }
   }
 
-  void check_logging(const std::string& driver_of_flag) {
-    std::string driver = settings_.contains("log-driver") ? text_at(settings_, "log-driver") : driver_of_flag;
+  void check_logging() {
+    std::string driver =
+        settings_.contains("log-driver") ? text_at(settings_, "log-driver") : start_.value_of("log-driver");
     if (driver.empty()) driver = "json-file";
     const bool writes_files = is_one_of(driver, "json-file local");
     if (!writes_files && !is_one_of(driver, "none journald syslog gelf fluentd awslogs splunk gcplogs"))
@@ -147,7 +168,10 @@ class DaemonCheck {
                               is_one_of(option, "mode max-buffer-size tag labels labels-regex env env-regex");
       const bool is_own = writes_files ? is_of_files : !is_of_files && driver != "journald";
       if (!is_general && !is_own && driver != "none")
-        error(option, fmt::format("The log driver {} has no option \"{}\". Remove it.", driver, option));
+        error(option, fmt::format("The log driver {} has no option \"{}\". {}", driver, option,
+                                  is_of_files && !settings_.contains("log-driver")
+                                      ? "Set \"log-driver\" in daemon.json, not by a flag."
+                                      : "Remove it."));
       if (option == "max-size" && !matches(value, R"((?i)-1|\d+([.]\d+)? ?[kmgtp]?i?b?)"))
         error(option, "\"max-size\" is not a size. Write it as in \"10m\".");
       if (option == "max-file" && !matches(value, R"([1-9]\d*)"))
@@ -155,23 +179,25 @@ class DaemonCheck {
     }
   }
 
-  void check_combinations(bool has_swarm, const std::map<std::string, std::string>& flags) {
-    if (has_swarm && flag_at(settings_, "live-restore"))
-      error("live-restore", "With \"live-restore\", a node cannot join the swarm. Remove the key.");
-    if (has_swarm && text_at(settings_, "firewall-backend") == "nftables")
-      error("firewall-backend", "With nftables, a node cannot join the swarm. Remove the key.");
+  void check_combinations() {
+    if (version_ >= 28 && !text_at(settings_, "api-cors-header").empty())
+      error("api-cors-header", "Docker 28 has removed \"api-cors-header\". Remove the key.");
     if (!text_at(settings_, "bip").empty() && !text_at(settings_, "bridge").empty())
       error("bip", "\"bip\" and \"bridge\" exclude each other. Remove one of them.");
     if (object_at(settings_, "runtimes").contains("runc"))
       error("runtimes", "The name runc is reserved. Give the runtime another name.");
     const std::string runtime = text_at(settings_, "default-runtime");
+    const auto adds_it = [&](const DockerFlag& flag) {
+      return flag.name == "add-runtime" && flag.value.starts_with(runtime + "=");
+    };
     if (!matches(runtime, "|runc|.+[.].+") && !object_at(settings_, "runtimes").contains(runtime) &&
-        !(flags.contains("add-runtime") && runtime == "nvidia"))
+        std::ranges::none_of(start_.flags, adds_it))
       error("default-runtime", "Docker has no runtime " + runtime + ". Add it to \"runtimes\".");
     if (settings_.contains("host-gateway-ip") && settings_.contains("host-gateway-ips"))
       error("host-gateway-ip", "\"host-gateway-ips\" replaces \"host-gateway-ip\". Remove one of them.");
     const bool has_tls = flag_at(settings_, "tls") || flag_at(settings_, "tlsverify");
-    if (has_tls && !flags.contains("tlscert") && (!settings_.contains("tlscert") || !settings_.contains("tlskey")))
+    if (has_tls && start_.value_of("tlscert").empty() &&
+        (!settings_.contains("tlscert") || !settings_.contains("tlskey")))
       error("tls", "TLS needs a certificate and its key. Add \"tlscert\" and \"tlskey\".");
   }
 
@@ -205,70 +231,100 @@ class DaemonCheck {
   }
 
  private:
-  size_t line_at(size_t offset) const {
-    return 1 + static_cast<size_t>(std::ranges::count(std::string_view(text_).substr(0, offset), '\n'));
-  }
-
   size_t line_of_syntax_error() const {
     try {
       return Json::parse(text_).is_object() ? 0 : 1;
     } catch (const Json::parse_error& error) {
-      return line_at(std::min(error.byte, text_.size()) - 1);
+      return line_at(text_, std::min(error.byte, text_.size()) - 1);
     } catch (const Json::exception&) {
       return 0;
     }
   }
 
-  Place place_of(const std::string& key) const {
-    const size_t at = text_.find('"' + key + '"');
-    return {kDaemonJson, at == std::string::npos ? 0 : line_at(at)};
-  }
+  Place place_of(const std::string& key) const { return place_of_key(start_.settings, key); }
 
   void error(const std::string& key, std::string text) { problems_.error(place_of(key), std::move(text)); }
 
-  bool check_key(const std::string& key, const Json& value, const std::string& system) {
-    const auto* type = std::ranges::find_if(kKeyTypes, [&](const KeyType& each) { return is_one_of(key, each.keys); });
-    if (type == kKeyTypes.end()) {
+  void report_version(const Place& place, const std::string& name, int needed) {
+    problems_.error(place,
+                    fmt::format("\"{}\" needs Docker {}, and the nodes' update_channel has Docker {}. Remove it.", name,
+                                needed, version_));
+  }
+
+  void check_version(const Place& place, const std::string& key) {
+    const int needed = is_one_of(key, kKeysOfDocker29) ? 29 : is_one_of(key, kKeysOfDocker28) ? 28 : 0;
+    if (version_ < needed) report_version(place, key, needed);
+  }
+
+  void check_value(const Place& place, const std::string& key, const std::string& value) {
+    for (const ValueRule& rule : kValueRules) {
+      if (is_one_of(key, rule.keys) && !fits(value, rule.pattern))
+        problems_.error(
+            place, fmt::format("{} is not valid for \"{}\". Write {}.", json_text(Json(value)), key, rule.description));
+    }
+  }
+
+  bool check_key(const std::string& key, const Json& value) {
+    const KeyType* type = type_of_key(key);
+    if (type == nullptr) {
       std::string known;
       for (const KeyType& each : kKeyTypes) known.append(each.keys).append(" ");
-      error(key,
-            fmt::format("Docker has no setting \"{}\". {}", key, spelling_advice(key, words_of(known), "Remove it.")));
-      return false;
+      // dockerd also lets the names of its flags pass.
+      const bool is_ignored = (value.is_object() && value.empty()) || !key_of_flag(key).empty();
+      problems_.add(
+          !is_ignored, place_of(key),
+          fmt::format("Docker has no setting \"{}\". {}", key, spelling_advice(key, words_of(known), "Remove it.")));
+      return is_ignored;
     }
-    if (system != node::kFedoraCoreOs && is_one_of(key, kKeysOfDocker29))
-      error(key, fmt::format("\"{}\" needs Docker 29, and Flatcar has Docker 28. Remove it.", key));
+    check_version(place_of(key), key);
     if (value.is_null() && !is_one_of(key, "default-shm-size proxies")) return true;
     if (!type->accepts(value)) {
       error(key, fmt::format("\"{}\" has a value of the wrong type. Write {}.", key, type->description));
       return false;
     }
-    for (const ValueRule& rule : kValueRules) {
-      if (!is_one_of(key, rule.keys)) continue;
-      // A string is a range of itself.
-      for (const Json& each : value) {
-        if (!fits(each, rule.pattern))
-          error(key, fmt::format("{} is not valid for \"{}\". Write {}.", json_text(each), key, rule.description));
-      }
+    // A string is a range of itself.
+    for (const Json& each : value) {
+      if (each.is_string()) check_value(place_of(key), key, each);
     }
     return true;
   }
 
-  std::string text_;
+  const DockerStart& start_;
+  const std::string& text_;
+  int version_;
   Json settings_;
   Problems problems_;
 };
 
 }  // namespace
 
-void check_docker_settings(const Entries& entries, const Unit& docker, const std::string& system,
-                           std::vector<Problem>& all) {
-  DaemonCheck check(text_in(entries, kDaemonJson), all);
-  if (!check.check_keys(system)) return;
-  const std::map<std::string, std::string> flags = docker_flags(docker, entries);
-  check.check_flags(flags);
-  check.check_logging(flags.contains("log-driver") ? flags.at("log-driver") : "");
-  const bool has_swarm = !text_at(checked_json(text_in(entries, "/etc/terrace/node.json")), "containers").empty();
-  check.check_combinations(has_swarm, flags);
+int docker_version(const std::string& system, const std::string& channel) {
+  if (system == node::kFedoraCoreOs || channel == "alpha") return 29;
+  return channel == "lts" ? 26 : 28;
+}
+
+std::string key_of_flag(const std::string& flag) {
+  if (flag == "insecure-registry") return "insecure-registries";
+  if (type_of_key(flag + "s") != nullptr) return flag + "s";
+  return type_of_key(flag) != nullptr ? flag : "";
+}
+
+bool is_switch(const std::string& key) {
+  return type_of_key(key) == kKeyTypes.data();
+}
+
+Place place_of_key(const NodeFile& file, const std::string& key) {
+  const std::string mark = '"' + key + '"';
+  const size_t at = file.text.find(mark);
+  return {file.path, at == std::string::npos ? 0 : line_at(file.text, at), mark};
+}
+
+void check_docker_settings(const DockerStart& start, int version, std::vector<Problem>& all) {
+  DaemonCheck check(start, version, all);
+  if (!check.check_keys()) return;
+  for (const DockerFlag& flag : start.flags) check.check_flag(flag);
+  check.check_logging();
+  check.check_combinations();
   check.check_nested_values();
 }
 

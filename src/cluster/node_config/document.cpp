@@ -101,7 +101,8 @@ class DocumentReader {
     if (entry.mode > 07777)
       problems_.error({}, "The mode of " + path + " is too large. Write it in decimal, such as 420 for 0644.");
     const bool overwrites = member(object, "overwrite", Type::boolean, {}) == true;
-    if (kind == Entry::Kind::kLink && text_at(object, "target").empty())
+    entry.target = text_at(object, "target");
+    if (kind == Entry::Kind::kLink && entry.target.empty())
       problems_.error({}, "The link " + path + " has no target. Give it one.");
     if (kind == Entry::Kind::kFile) {
       const nlohmann::json& contents = member(object, "contents", Type::object, {});
@@ -136,8 +137,11 @@ class DocumentReader {
                                          " is not the name of a unit. End it in .service, .timer or another "
                                          "type, or move the file out of units/.");
     }
-    member(unit, "enabled", Type::boolean, {});
+    const bool is_enabled = member(unit, "enabled", Type::boolean, {}) == true;
     add_unit_text(path, unit);
+    if (entries_.contains(path)) entries_.at(path).is_enabled = is_enabled;
+    if (member(unit, "mask", Type::boolean, {}) == true)
+      entries_[path] = {.kind = Entry::Kind::kLink, .text = std::nullopt, .target = "/dev/null"};
     for (const nlohmann::json& drop_in : member(unit, "dropins", Type::array, {})) {
       if (!text_at(drop_in, "name").ends_with(".conf"))
         problems_.error({}, "A drop-in of " + name + " has an invalid name. End it in .conf.");

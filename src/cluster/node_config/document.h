@@ -17,6 +17,8 @@ struct Entry {
   Kind kind = Kind::kFile;
   std::optional<std::string> text;  // of a file or unit, unless it is downloaded or compressed
   uint64_t mode = 0644;
+  std::string target = {};  // of a link
+  bool is_enabled = false;  // of a unit
 };
 
 // By path on the node.

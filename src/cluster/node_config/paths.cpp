@@ -22,6 +22,8 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kFedoraLi
      {"/mnt", "/var/mnt"},
      {"/usr/local", "/var/usrlocal"}}};
 
+constexpr std::string_view kOldFlatcarFolder = "/etc/coreos";
+
 constexpr std::string_view kSystemFolders =
     "/etc /var /opt /home /root /srv /mnt /media /run /tmp /usr/local /home/core /etc/ssh /etc/ssl /etc/docker "
     "/etc/systemd /etc/systemd/system /etc/systemd/network /etc/sysctl.d /etc/tmpfiles.d /etc/modules-load.d "
@@ -31,10 +33,6 @@ constexpr std::string_view kSystemFolders =
 // What is mounted there at each boot covers what Ignition has written.
 constexpr std::string_view kMountPoints = "/run /var/run /tmp /var/lib/docker /var/lib/etcd /opt/data";
 
-bool is_within(std::string_view path, std::string_view folder) {
-  return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
-}
-
 bool is_writable(const std::string& real, const std::string& system) {
   const std::string top = real.substr(0, real.find('/', 1));
   if (system == node::kFedoraCoreOs) return is_one_of(top, "/etc /var");
@@ -43,8 +41,13 @@ bool is_writable(const std::string& real, const std::string& system) {
 
 }  // namespace
 
+bool is_within(std::string_view path, std::string_view folder) {
+  return path.starts_with(folder) && (path.size() == folder.size() || path[folder.size()] == '/');
+}
+
 std::string real_path(const std::string& path, const std::string& system) {
-  if (system != node::kFedoraCoreOs) return path;
+  if (system != node::kFedoraCoreOs)
+    return is_within(path, kOldFlatcarFolder) ? "/etc/flatcar" + path.substr(kOldFlatcarFolder.size()) : path;
   for (const auto& [link, target] : kFedoraLinks) {
     if (is_within(path, link)) return std::string(target) + path.substr(link.size());
   }

@@ -10,8 +10,9 @@
 namespace terrace::cluster::node_config {
 
 struct Place {
-  std::string path;  // on the node; empty for the Ignition document itself
-  size_t line = 0;   // from 1; 0 for the whole file
+  std::string path;       // on the node; empty for the Ignition document itself
+  size_t line = 0;        // from 1; 0 for the whole file
+  std::string mark = {};  // for a file that is merged from several sources: a text that the line has
 };
 
 struct Problem {

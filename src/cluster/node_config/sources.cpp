@@ -73,6 +73,11 @@ void Sources::read_folder(FileSystem& files, const std::string& folder) {
 
 std::string Sources::source_of(const Place& place, const Entries& entries) const {
   const std::string rendered = text_in(entries, place.path);
+  for (auto file = files_.rbegin(); file != files_.rend() && !place.mark.empty(); ++file) {
+    const size_t at = file->path == place.path ? file->text.find(place.mark) : std::string::npos;
+    if (at != std::string::npos)
+      return fmt::format("{}:{}", file->source, 1 + std::ranges::count(file->text.substr(0, at), '\n'));
+  }
   const File* found = nullptr;
   for (const File& file : files_) {
     if (place.path.empty() || file.path != place.path) continue;
@@ -80,7 +85,8 @@ std::string Sources::source_of(const Place& place, const Entries& entries) const
     if (found == nullptr || file.text == rendered || (found->text != rendered && !trim(file.text).empty()))
       found = &file;
   }
-  if (found == nullptr) return "nodes/ignition.json.tftpl";
+  if (found == nullptr)
+    return place.path.empty() || entries.contains(place.path) ? "nodes/ignition.json.tftpl" : "nodes/";
   const size_t line = line_in_source(found->text, rendered, place.line);
   return line == 0 ? found->source : fmt::format("{}:{}", found->source, line);
 }

@@ -87,7 +87,7 @@ void check_unit_names(const Units& units, Problems& problems) {
     if (unit.is_complete) known.push_back(name);
   }
   for (const auto& [name, unit] : units) {
-    if (const std::string meant = near_miss(name, known); !meant.empty() && name.find('@') == std::string::npos)
+    if (const std::string meant = near_miss(name, known); !meant.empty() && !matches(name, ".*(@|-[.]).*"))
       problems.warning(unit.place, fmt::format("No unit {} is known. Name the folder {}.d.", name, meant));
     check_triggered_unit(unit, units, problems);
     for (const Setting& setting : unit.settings) {

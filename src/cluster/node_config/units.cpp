@@ -1,6 +1,7 @@
 #include "cluster/node_config/units.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -9,6 +10,7 @@
 #include "cluster/node_config/words.h"
 #include "node/boot/file_units.h"
 #include "node/boot/ignition.h"
+#include "node/boot/unit_text.h"
 
 namespace terrace::cluster::node_config {
 
@@ -16,40 +18,30 @@ namespace {
 
 constexpr const char* kUnitTypes = "service socket device mount automount swap target path timer slice";
 
-Units units_of_system(const std::string& system) {
-  Unit containerd{"containerd.service", {}, true, {{"Service", "ExecStart", "/usr/bin/containerd", {}}}};
-  Unit docker{"docker.service", {}, true, {{"Unit", "After", "containerd.service", {}}}};
-  const auto set = [&](const char* key, const char* value) { docker.settings.push_back({"Service", key, value, {}}); };
-  if (system == node::kFedoraCoreOs) {
-    set("ExecStart", "/usr/bin/dockerd --host --containerd --selinux-enabled --userland-proxy-path --init-path");
-  } else {
-    set("Environment", "DOCKER_SELINUX=--selinux-enabled=true DOCKER_NVIDIA=--add-runtime");
+// The folders that a configuration can write, in the order in which systemd searches them.
+constexpr std::array kUnitFolders = {"/etc/systemd/system.control/", node::kUnitsFolder,
+                                     "/etc/systemd/system.attached/", "/usr/local/lib/systemd/system/"};
+
+// What the checks need of the system's own file.
+Unit unit_of_system(const std::string& name, const std::string& system) {
+  Unit unit{name, {}, true, {}};
+  const auto set = [&](const char* key, const char* value) { unit.settings.push_back({"Service", key, value, {}}); };
+  if (name == node::kDockerUnit) unit.settings.push_back({"Unit", "After", "containerd.service", {}});
+  if (name == node::kDockerUnit && system == node::kFedoraCoreOs) {
     set("ExecStart",
-        "/usr/bin/dockerd --host --containerd $DOCKER_SELINUX $DOCKER_OPTS $DOCKER_CGROUPS $DOCKER_NVIDIA");
+        "/usr/bin/dockerd -H fd:// --containerd=/run/containerd/containerd.sock --selinux-enabled "
+        "--userland-proxy-path /usr/bin/docker-proxy --init-path /usr/bin/tini-static");
+  } else if (name == node::kDockerUnit) {
+    set("Environment", "DOCKER_SELINUX=--selinux-enabled=true");
+    set("ExecStart",
+        "/usr/bin/dockerd --host=fd:// --containerd=/run/containerd/containerd.sock $DOCKER_SELINUX $DOCKER_OPTS "
+        "$DOCKER_CGROUPS $DOCKER_OPT_BIP $DOCKER_OPT_MTU $DOCKER_OPT_IPMASQ");
+  } else if (name == "containerd.service") {
+    set("ExecStart", "/usr/bin/containerd");
+  } else if (name == "locksmithd.service") {
+    set("EnvironmentFile", "-/etc/flatcar/update.conf");
   }
-  return {{containerd.name, containerd}, {docker.name, docker}};
-}
-
-struct UnitLine {
-  std::string text;
-  size_t number = 0;  // of its first part
-};
-
-// Joins continued lines, and leaves out comments.
-std::vector<UnitLine> logical_lines(const std::string& text) {
-  std::vector<UnitLine> lines;
-  bool continues = false;
-  size_t number = 0;
-  for (const std::string& line : split(text, '\n')) {
-    ++number;
-    if (trim(line).starts_with('#') || trim(line).starts_with(';')) continue;
-    if (!continues) lines.push_back({"", number});
-    lines.back().text += line;
-    const size_t backslashes = line.size() - (line.find_last_not_of('\\') + 1);
-    continues = backslashes % 2 == 1;
-    if (continues) lines.back().text.back() = ' ';
-  }
-  return lines;
+  return unit;
 }
 
 void report_unknown_key(const Setting& setting, const std::vector<std::string>& sections, Problems& problems) {
@@ -65,7 +57,7 @@ void read_settings(const std::string& path, const std::string& text, Unit& unit,
   const std::string type = type_of_unit(unit.name);
   std::vector<std::string> sections = {"Unit", "Install", ascii_upper(type.substr(0, 1)) + type.substr(1)};
   std::optional<std::string> section;
-  for (const UnitLine& each : logical_lines(text)) {
+  for (const node::UnitLine& each : node::logical_lines(text)) {
     const std::string_view line = trim(each.text);
     const Place place{path, each.number};
     const size_t equals = line.find('=');
@@ -151,7 +143,8 @@ bool is_unit_name(const std::string& name) {
 }
 
 Units read_units(const Entries& entries, const std::string& system, Problems& problems) {
-  Units units = units_of_system(system);
+  Units units;
+  for (const char* name : {node::kDockerUnit, "containerd.service"}) units[name] = unit_of_system(name, system);
   // In the order of their paths, a unit comes before its drop-ins.
   for (const auto& [path, entry] : entries) {
     if (!path.starts_with(node::kUnitsFolder) || !entry.text) continue;
@@ -162,6 +155,36 @@ Units read_units(const Entries& entries, const std::string& system, Problems& pr
       read_drop_in(relative, entry, units, problems);
   }
   return units;
+}
+
+std::optional<NodeFile> unit_file(const std::string& name, NodeFiles& files) {
+  for (const char* folder : kUnitFolders) {
+    if (std::optional<NodeFile> file = files.read(folder + name)) return file;
+  }
+  return std::nullopt;
+}
+
+Unit loaded_unit(const std::string& name, NodeFiles& files) {
+  std::vector<Problem> ignored;  // read_units() reports them
+  Problems problems(ignored, "", "");
+  const std::optional<NodeFile> own = unit_file(name, files);
+  Unit unit = own ? Unit{name, {own->path}, true, {}} : unit_of_system(name, files.system());
+  if (own) read_settings(own->path, own->text, unit, problems);
+  // Of the drop-ins with one name, the first that is found counts. Those of the type are searched last.
+  std::map<std::string, std::string> drop_ins;
+  for (const bool of_type : {false, true}) {
+    for (const char* folder : kUnitFolders) {
+      for (const std::string& owner : node::drop_in_names(name)) {
+        if ((owner == type_of_unit(name)) != of_type) continue;
+        for (const std::string& each : files.names_in(folder + owner + ".d", "*.conf"))
+          drop_ins.emplace(each, concatenated({folder, owner, ".d/", each}));
+      }
+    }
+  }
+  for (const auto& [each, path] : drop_ins) {
+    if (const std::optional<NodeFile> file = files.read(path)) read_settings(file->path, file->text, unit, problems);
+  }
+  return unit;
 }
 
 }  // namespace terrace::cluster::node_config

@@ -2,10 +2,11 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "cluster/node_config/document.h"
+#include "cluster/node_config/node_files.h"
 
 namespace terrace::cluster::node_config {
 
@@ -36,5 +37,10 @@ bool is_unit_name(const std::string& name);
 
 // Always includes docker.service and containerd.service, with what is known of the system's own files.
 Units read_units(const Entries& entries, const std::string& system, Problems& problems);
+
+// Returns the unit's own file, from the first of systemd's folders that has one.
+std::optional<NodeFile> unit_file(const std::string& name, NodeFiles& files);
+// Returns a unit as systemd loads it: with the drop-ins of all folders, also those for its prefixes and its type.
+Unit loaded_unit(const std::string& name, NodeFiles& files);
 
 }  // namespace terrace::cluster::node_config

@@ -7,6 +7,7 @@
 
 #include "base/own_process.h"
 #include "cluster/may_change.h"
+#include "cluster/node_config/check.h"
 #include "cluster/run/edit_checks.h"
 #include "cluster/run/run.h"
 #include "plan/configured.h"
@@ -135,6 +136,7 @@ Task<void> StacksRun::plan_one(std::string name, std::string operation) {
     // What a failed object or stack would have given is unknown; errors that say only this are left out.
     Diagnostics causes = plan::without_unknown_counts(planned);
     if (causes.has_errors()) planned = std::move(causes);
+    node_config::advise_on_templates(planned);
     // From outputs that nobody knows, a plan would replace what is in order. Destroying takes them from the states.
     if (reads_plans || planned.has_errors()) run.needs_failed = failed_need_of(name);
     if (!run.needs_failed.empty()) {

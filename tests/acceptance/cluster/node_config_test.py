@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -103,9 +104,88 @@ class Checks(Case):
         put(self.cluster.directory, {DAEMON_JSON: '{"log-driver": "journald",\n"log-opts": {"max-size": "1m"}}'})
         self.assertEqual(self.plan(expect=1), {("error", f"{DAEMON_JSON}:2")})
 
+    def test_daemon_json_is_merged(self) -> None:
+        def uploaded(files: dict[str, Any]) -> Any:
+            put(self.cluster.directory, {name: json.dumps(settings) for name, settings in files.items()})
+            return json.loads(self.up()["/etc/docker/daemon.json"]["text"])
+
+        common = DAEMON_JSON.replace("worker", "common")
+        shipped = (self.cluster.directory / "nodes" / common).read_text()
+        self.assertEqual(self.up()["/etc/docker/daemon.json"]["text"], shipped)
+        features = {"features": {"containerd-snapshotter": False}}
+        self.assertEqual(
+            uploaded({common: {"dns": ["192.0.2.1"], "mtu": 1400}, DAEMON_JSON: {"log-opts": {"max-size": "1g"}}}),
+            features | {"dns": ["192.0.2.1"], "mtu": 1400, "log-opts": {"max-size": "1g", "max-file": "3"}},
+        )
+        own = {"dns": ["192.0.2.2"], "log-driver": "journald"}
+        self.assertEqual(uploaded({DAEMON_JSON: own | {"mtu": None}}), features | own)
+        put(self.cluster.directory, {common: '{\n\n"iptables": false}'})
+        self.assertEqual(self.plan(expect=1), {("error", f"{common}:3")})
+        put(self.cluster.directory, {common: '{\n"mtu": 1,}'})
+        self.assertEqual(self.plan(expect=1), {("error", f"{common}:2")})
+
+    def test_the_version_of_docker_follows_the_channel(self) -> None:
+        put(self.cluster.directory, {DAEMON_JSON: '{"ip-forward-no-drop": true,\n"firewall-backend": "iptables"}'})
+        for channel, lines in ("lts", [1, 2]), ("stable", [2]), ("alpha", []):
+            options = f"-var=update_channel={channel}", "-var=image_id=ami-0f1a7ca4000000001"
+            self.assertEqual(
+                self.plan(*options, expect=int(bool(lines))), {("error", f"{DAEMON_JSON}:{n}") for n in lines}
+            )
+
+    def test_the_data_disk_and_the_pin_are_kept(self) -> None:
+        errors = {
+            "worker/units/opt-data.mount.d/a.conf:2": "[Mount]\nWhat=tmpfs\n",
+            "worker/units/var-lib-docker-.mount.d/a.conf:2": "[Mount]\nWhat=/var/volumes\n",
+            "worker/units/terrace-data.target": "[Unit]\nDescription=Nothing\n",
+            "worker/files/etc/flatcar/update.conf": "REBOOT_STRATEGY=off\nSERVER = disabled\n",
+        }
+        put(self.cluster.directory, {place.split(":")[0]: text for place, text in errors.items()})
+        self.assertEqual(self.plan("-var=os_version=4593.2.4", expect=1), {("error", place) for place in errors})
+
+    def test_links_and_masks_of_the_template_are_followed(self) -> None:
+        template = self.cluster.directory / "nodes/ignition.json.tftpl"
+        shipped = template.read_text()
+        put(self.cluster.directory, {"worker/files/opt/mine/a.conf": "[Service]\nEnvironment=DOCKER_DRIVER=vfs\n"})
+        for path, target, place in (
+            ("/etc/systemd/system.control/docker.service.d", "../../../opt/mine", "worker/files/opt/mine/a.conf:2"),
+            ("/etc/systemd/system/docker.socket", "/dev/null", "ignition.json.tftpl"),
+            ("/opt/data", "/var/data", "worker/units/opt-data.mount:7"),
+        ):
+            links = json.dumps([{"path": path, "target": target}])
+            template.write_text(shipped.replace('"storage": {', f'"storage": {{"links": {links},'))
+            self.assertIn(("error", place), self.plan(expect=1))
+
+    def test_a_setting_that_nodes_already_have_stops_no_other_change(self) -> None:
+        put(self.cluster.directory, {DAEMON_JSON: '{"data-root": "/opt/data/docker"}'})
+        command = [releases.terrace(releases.LAST) / "terrace", "up", "-auto-approve", "-only", "worker"]
+        environment = world.environment(self.moto.endpoint)
+        subprocess.run(command, cwd=self.cluster.directory, env=environment, capture_output=True, check=True)
+        put(self.cluster.directory, {"worker/files/etc/motd": "a\n"})
+        self.assertEqual(self.plan(), {("warning", f"{DAEMON_JSON}:1")})
+        put(self.cluster.directory, {DAEMON_JSON: '{"data-root": "/var/docker"}'})
+        self.assertEqual(self.plan(expect=1), {("error", f"{DAEMON_JSON}:1")})
+
+    def test_the_files_of_each_release_pass(self) -> None:
+        for commit in "83f99f6", "d128274", "9173c602", "fe732cdc", "5f784695":
+            old = self.enterContext(tempfile.TemporaryDirectory(prefix="platform-"))
+            archive = subprocess.check_output(["git", "archive", f"{commit}:platform"], cwd=releases.ROOT)
+            subprocess.run(["tar", "-x", "-C", old], input=archive, check=True)
+            for folder in filter(pathlib.Path.is_dir, (self.cluster.directory / "nodes").iterdir()):
+                shutil.rmtree(folder)
+            shutil.copytree(f"{old}/nodes", self.cluster.directory / "nodes", dirs_exist_ok=True)
+            # The first release could not mount its data disk on Fedora CoreOS.
+            for system in ["flatcar"] if commit == "83f99f6" else UPDATE_FILES:
+                self.assertEqual(self.plan(f"-var=os={system}"), set(), (commit, system))
+
+    def test_a_variable_of_systemd_gets_advice(self) -> None:
+        for text in "${NAME}", "${NAME:-a}":
+            put(self.cluster.directory, {"worker/units/a.service": f"[Service]\nExecStart=/usr/bin/echo {text}\n"})
+            self.assertIn("$${NAME}", self.terrace("plan", "-only", "worker", expect=1))
+
     def test_what_is_left_out_or_ignored_gets_a_warning(self) -> None:
         warnings = {
             "worker/etc/motd": "a\n",
+            "worker/files/etc/terrace/hooks.d/a": "#!/bin/sh\nsystemctl restart docker\n",
             "worker/files/etc/app.old": "a\n",
             "worker/units/empty.service": "",
             "worker/units/a.service:3": SERVICE + "Restrat=always\n",

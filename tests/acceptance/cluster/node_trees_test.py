@@ -1,4 +1,5 @@
-"""A plan refuses the trees under nodes/ that Ignition, systemd or Docker refuse, and passes valid ones.
+"""A plan refuses the trees under nodes/ that Ignition, systemd or Docker refuse, or that undo what the platform relies
+on. It passes the others.
 
 SEEDS=FIRST:COUNT runs other trees."""
 
@@ -13,6 +14,7 @@ import unittest
 from typing import Any
 
 import cluster
+import node_settings
 import node_trees
 import user_cache
 import world
@@ -22,7 +24,7 @@ PATH = f"{user_cache.FOLDER / 'programs/bin'}:{os.environ['PATH']}:/usr/sbin"
 # The flags of the systems' docker.service. The programs that they name must exist.
 FLAGS = ["--host=fd://", "--containerd=/nonexistent/containerd.sock", "--selinux-enabled"]
 DOCKER_FLAGS = {
-    "flatcar": [*FLAGS, "--add-runtime=nvidia=/usr/bin/true"],
+    "flatcar": FLAGS,
     "fedora-coreos": [*FLAGS, "--userland-proxy-path=/usr/bin/true", "--init-path=/usr/bin/true"],
 }
 # Each tree is a role of its own, so that one plan checks them all.
@@ -53,6 +55,11 @@ resource "aws_s3_object" "node_config" {
 """
 # A plan can't know the programs and units of the system.
 UNKNOWABLE = re.compile(r"is not executable|not found|No such file")
+# The referees pass these, but the unit or the daemon then fails to start, or the platform can't work.
+FAILS_LATER = re.compile(
+    "log driver|not a size|TLS needs|no runtime|exec-opts|systemd loads|neither an absolute path|not executable|"
+    "can't have|lacks the"
+)
 
 
 def run(*command: str | pathlib.Path, **environment: str) -> tuple[bool, str]:
@@ -115,13 +122,16 @@ class Trees(unittest.TestCase):
         lines = self.cluster.terrace("plan", "-json", "trees", expect=None).splitlines()
         return [each["diagnostic"] for each in map(json.loads, lines) if each["type"] == "diagnostic"]
 
+    def write(self, role: str, files: dict[str, str]) -> None:
+        for name, text in files.items():
+            path = self.cluster.directory / "nodes" / role / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+
     def check(self, system: str, seeds: range) -> None:
         trees = {f"tree{seed}": node_trees.tree(seed) for seed in seeds}
         for role, tree in trees.items():
-            for name, text in tree.files.items():
-                path = self.cluster.directory / "nodes" / role / name
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(text)
+            self.write(role, tree.files)
         module = MODULE.format(roles=json.dumps(list(trees)), system=system)
         documents, diagnostics = self.render(module), self.plan(module)
         self.assertEqual([each for each in diagnostics if not each["detail"].startswith("nodes/")], [])
@@ -136,8 +146,29 @@ class Trees(unittest.TestCase):
                     self.assertEqual((expected, own), ("", []))
                 if expected:
                     self.assertTrue(severities & {expected, "error"})
+                else:
+                    errors = [each["detail"] for each in own if each["severity"] == "error"]
+                    self.assertEqual([each for each in errors if not FAILS_LATER.search(each)], [])
         print(system, {each or "passed": verdicts.count(each) for each in ("error", "warning", "")})
         self.assertEqual(set(verdicts), {"error", "warning", ""})
+
+    def check_settings(self, system: str) -> None:
+        cases = {f"case{number}": case for number, case in enumerate(node_settings.cases(system))}
+        for role, case in cases.items():
+            self.write(role, case.files)
+        diagnostics = self.plan(MODULE.format(roles=json.dumps(list(cases)), system=system))
+        self.assertEqual([each for each in diagnostics if not each["detail"].startswith("nodes/case")], [])
+        for role, case in cases.items():
+            own = [each for each in diagnostics if each["detail"].startswith(f"nodes/{role}/")]
+            with self.subTest(files=case.files, terrace=[each["detail"] for each in own]):
+                self.assertEqual([each["severity"] for each in own], ["error"] if case.refused else [])
+                self.assertIn(case.refused, "".join(each["detail"] for each in own))
+
+    def test_settings_of_flatcar(self) -> None:
+        self.check_settings("flatcar")
+
+    def test_settings_of_fedora_coreos(self) -> None:
+        self.check_settings("fedora-coreos")
 
     def test_flatcar(self) -> None:
         self.check("flatcar", range(FIRST, FIRST + COUNT, 2))
