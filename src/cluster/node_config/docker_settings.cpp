@@ -17,6 +17,10 @@ namespace {
 
 using Json = nlohmann::json;
 
+// Their keys end in a plural's s.
+constexpr const char* kRepeatedFlags =
+    "authorization-plugin cdi-spec-dir default-address-pool default-network-opt default-ulimit dns-opt exec-opt "
+    "feature host host-gateway-ip label log-opt node-generic-resource registry-mirror storage-opt";
 // LTS has Docker 26, so what came with 27 counts as 28's.
 constexpr const char* kKeysOfDocker28 = "allow-direct-routing bip6 host-gateway-ips ip-forward-no-drop";
 constexpr const char* kKeysOfDocker29 =
@@ -305,8 +309,10 @@ int docker_version(const std::string& system, const std::string& channel) {
 
 std::string key_of_flag(const std::string& flag) {
   if (flag == "insecure-registry") return "insecure-registries";
-  if (type_of_key(flag + "s") != nullptr) return flag + "s";
-  return type_of_key(flag) != nullptr ? flag : "";
+  if (is_one_of(flag, kRepeatedFlags)) return flag + "s";
+  const bool is_only_a_key = is_one_of(flag, "builder insecure-registries proxies runtimes") ||
+                             (flag.ends_with('s') && is_one_of(flag.substr(0, flag.size() - 1), kRepeatedFlags));
+  return type_of_key(flag) == nullptr || is_only_a_key ? "" : flag;
 }
 
 bool is_switch(const std::string& key) {

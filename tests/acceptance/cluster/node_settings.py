@@ -42,6 +42,7 @@ OF_ALL = [
     Case("", {DAEMON_JSON: '{"runtimes": {"a": {"path": "/a"}}}', DROP_IN: f"{DOCKERD} --add-runtime=b=/b\n"}),
     Case("--log-opt", {DROP_IN: f"{DOCKERD} --log-opt max-size=1m\n"}),
     Case("graph", {DROP_IN: f"{DOCKERD} --graph=/var/docker\n"}),
+    Case("registry-mirrors", {DROP_IN: f"{DOCKERD} --registry-mirrors=https://mirror.example.com\n"}),
     Case("hosts", {DROP_IN: "[Service]\nExecStart=\nExecStart=/usr/bin/dockerd -H tcp://127.0.0.1:2375\n"}),
     Case("storage-driver", {DROP_IN: "[Service]\nEnvironment=DOCKER_DRIVER=vfs\n"}),
     Case("data-root", {DROP_IN: f"{DOCKERD} --data-root=$${{TOP}}/docker\nEnvironment=TOP=/var\n"}),

@@ -410,7 +410,7 @@ TEST(DataJobs, ANodeStaysWithTheRegistryThatHasNotFailedLast) {
     const std::string second = second_source(first);
     ASSERT_THAT(second, testing::StartsWith("docker.io/"));
     EXPECT_EQ(second_source(second), first);
-    std::vector<node::Run> runs;
+    std::vector<records::Run> runs;
     const auto after = [&](const char* instance, const std::string& why) {
       runs.push_back({.app = "shop", .id = "1", .service = "backup", .instance = instance, .why = why});
       return image_for_node(first, "i-a", runs);
@@ -423,7 +423,7 @@ TEST(DataJobs, ANodeStaysWithTheRegistryThatHasNotFailedLast) {
                                second.substr(second.rfind(first == kDefaultResticImage ? "restic/" : "postgres"))),
               first);
   }
-  const node::Run failed{
+  const records::Run failed{
       .app = "shop", .id = "1", .service = "backup", .instance = "i-a", .why = "No such image: own/restic:1"};
   EXPECT_EQ(image_for_node("own/restic:1", "i-a", {failed}), "own/restic:1");
 }

@@ -4,8 +4,10 @@
 
 #include "node/boot/disks.h"
 #include "node/boot/file_units.h"
+#include "node/boot/vital_units.h"
 #include "node/swarm/unused_images.h"
 #include "records/node_condition.h"
+#include "support/memory_file_system.h"
 
 namespace terrace::node {
 namespace {
@@ -48,17 +50,16 @@ TEST(DiskProblem, NamesTheDiskAndTheCause) {
                          "The data disk (/opt/data) is not mounted, so Docker does not run. It is not attached."}));
 }
 
-TEST(FileUnits, NoChangeStopsEtcdOnAMember) {
-  for (const char* path : {"/etc/systemd/system/docker.service.d/a.conf", "/etc/systemd/system/docker.socket",
-                           "/etc/systemd/system/var-lib-etcd.mount", "/etc/systemd/system/containerd.service.d/a.conf",
-                           "/etc/systemd/system/terrace-etcd.service"}) {
-    EXPECT_TRUE(waits_for_reboot(path, true)) << path;
-    EXPECT_FALSE(waits_for_reboot(path, false)) << path;
-  }
-  for (const char* path : {"/etc/docker/daemon.json", "/etc/containerd/config.toml"})
-    EXPECT_TRUE(waits_for_reboot(path, false)) << path;
+TEST(FileUnits, NoChangeStopsEtcdOrContainers) {
+  test::MemoryFileSystem files;
+  const VitalUnits vital(files, "");
+  for (const char* path :
+       {"/etc/systemd/system/docker.service.d/a.conf", "/etc/systemd/system/docker.socket",
+        "/etc/systemd/system/var-lib-etcd.mount", "/etc/systemd/system/containerd.service.d/a.conf",
+        "/etc/systemd/system/terrace-etcd.service", "/etc/docker/daemon.json", "/etc/containerd/config.toml"})
+    EXPECT_EQ(vital.reader_of(path), unit_of_file(path)) << path;
   EXPECT_EQ(unit_of_file("/etc/terrace/etcd.env"), kEtcdImageUnit);
-  EXPECT_FALSE(waits_for_reboot("/etc/terrace/etcd.env", true));
+  EXPECT_EQ(vital.reader_of("/etc/terrace/etcd.env"), "");
   EXPECT_EQ(unit_of_file("/etc/sysctl.d/10-a.conf"), "systemd-sysctl.service");
   EXPECT_EQ(unit_of_file("/etc/motd"), "");
 }
