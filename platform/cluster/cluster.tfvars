@@ -89,11 +89,11 @@ backups = "@BACKUPS@"
 # The operating system: "flatcar" (channels stable, beta, alpha, lts) or "fedora-coreos" (stable, testing, next).
 # New nodes use the same AMI until it is image_days old. The next "terrace up" then selects the channel's newest AMI.
 # os_version pins a release of the channel: new nodes start from it, and no node updates itself. image_id pins any AMI
-# for new nodes, which still update themselves.
+# for new nodes, which still update themselves. A pin expires with its AMI: Flatcar withdraws one after nine months.
 # os             = "flatcar"
 # update_channel = "stable"
 # image_days     = 60
-# os_version     = "4230.2.4"
+# os_version     = "4757.2.4"
 # image_id       = "ami-0123456789abcdef0"
 
 # When nodes may reboot to install updates: a start time and a duration. "" allows any time. The nodes of a group

@@ -139,13 +139,13 @@ variable "flannel_network" {
 }
 
 variable "os_version" {
-  description = "Release for new nodes, such as 4230.2.4 (Flatcar) or 41.20250105.3.0 (Fedora CoreOS). It also turns off the updates of running nodes, once they have the new configuration. null: the newest of the channel, with updates. Changes a running cluster: with a roll."
+  description = "Release for new nodes, such as 4757.2.4 (Flatcar) or 43.20251110.3.1 (Fedora CoreOS). It also turns off the updates of running nodes, once they have the new configuration. null: the newest of the channel, with updates. Changes a running cluster: with a roll."
   type        = string
   default     = null
 
   validation {
     condition     = var.os_version == null ? true : can(regex("^[0-9]+([.][0-9]+){2,3}$", var.os_version))
-    error_message = "os_version must be a release, such as 4230.2.4 of Flatcar or 41.20250105.3.0 of Fedora CoreOS."
+    error_message = "os_version must be a release, such as 4757.2.4 of Flatcar or 43.20251110.3.1 of Fedora CoreOS."
   }
 }
 

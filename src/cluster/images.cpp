@@ -5,6 +5,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
+#include "records/bad_versions.h"
+
 namespace terrace::cluster {
 
 using Json = nlohmann::json;
@@ -21,11 +24,14 @@ const std::vector<OperatingSystem>& operating_systems() {
   return kSystems;
 }
 
-std::string image_name(const OperatingSystem& system, const std::string& channel, Architecture architecture) {
+std::string image_name(const OperatingSystem& system, const std::string& channel, Architecture architecture,
+                       const std::string& release) {
   const bool is_arm = architecture == Architecture::kArm64;
-  if (system.key == "flatcar") return "Flatcar-" + channel + (is_arm ? "-*-arm64-hvm" : "-*-hvm");
+  if (system.key == "flatcar")
+    return fmt::format("Flatcar-{}-{}{}-hvm", channel, release.empty() ? "*" : release, is_arm ? "-arm64" : "");
   const auto place = std::find(system.channels.begin(), system.channels.end(), channel) - system.channels.begin();
-  return fmt::format("fedora-coreos-*.*.{}.*-{}", place + 1, is_arm ? "aarch64" : "x86_64");
+  return fmt::format("fedora-coreos-{}-{}", release.empty() ? fmt::format("*.*.{}.*", place + 1) : release,
+                     is_arm ? "aarch64" : "x86_64");
 }
 
 }  // namespace
@@ -36,8 +42,15 @@ const OperatingSystem* find_operating_system(const std::string& key) {
   return nullptr;
 }
 
+std::string fault_of_image(const std::string& name) {
+  const std::vector<std::string> words = split(name, '-');  // the release is the third in both systems' names
+  if (words.size() < 3) return {};
+  return known_fault(words[0] == "Flatcar" ? "flatcar" : words[0] + "-" + words[1], words[2]);
+}
+
 Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& backend, const OperatingSystem& system,
-                                                               std::string channel, Architecture architecture) {
+                                                               std::string channel, Architecture architecture,
+                                                               std::string release) {
   Json params = Json::object();
   params["Owners"] = Json::array();
   params["Owners"].push_back(system.account);
@@ -49,16 +62,17 @@ Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& bac
     one["Values"].push_back(value);
     params["Filters"].push_back(std::move(one));
   };
-  filter("name", image_name(system, channel, architecture));
+  filter("name", image_name(system, channel, architecture, release));
   filter("architecture", to_string(architecture));
   filter("virtualization-type", "hvm");
   aws::ApiResult answer = co_await backend.client().call_all("ec2", "DescribeImages", std::move(params));
   if (!answer) co_return Failure<aws::ApiError>{answer.error()};
+  const auto rank = [](const Image& image) { return std::pair(fault_of_image(image.name).empty(), image.created); };
   std::optional<Image> newest;
   Json images = answer->value("Images", Json::array());
   for (const Json& image : images) {
     Image one{image.value("ImageId", ""), image.value("Name", ""), image.value("CreationDate", "")};
-    if (!newest || one.created > newest->created) newest = std::move(one);
+    if (!newest || rank(one) > rank(*newest)) newest = std::move(one);
   }
   co_return newest;
 }

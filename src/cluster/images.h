@@ -29,9 +29,14 @@ struct OperatingSystem {
 // The one of that key; nullptr for none.
 const OperatingSystem* find_operating_system(const std::string& key);
 
-// The newest HVM image of a channel in the client's region; nothing where there is none.
+// Returns a sentence if the image's name has a release that is known to be bad, or else an empty string.
+std::string fault_of_image(const std::string& name);
+
+// The newest HVM image of a channel in the client's region, or the one of `release`; nothing where there is none. An
+// image that is known to be bad comes after all others.
 Task<Result<std::optional<Image>, aws::ApiError>> newest_image(aws::Backend& backend, const OperatingSystem& system,
-                                                               std::string channel, Architecture architecture);
+                                                               std::string channel, Architecture architecture,
+                                                               std::string release = "");
 
 // Those of the images that are still published, by id. One that its publisher withdrew launches nothing any more.
 Task<Result<std::map<std::string, Image>, aws::ApiError>> published_images(aws::Backend& backend,

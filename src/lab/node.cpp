@@ -13,10 +13,10 @@ namespace terrace::lab {
 namespace {
 
 // What systemd does on a machine: the first stage, and the agent for as long as the machine is up. The files in /update
-// stand in for a staged update.
+// stand in for a staged update, which boots unless /update-kept-out exists.
 constexpr const char* kBootstrap = R"(
 trap 'exit 0' TERM
-[ ! -d "$ROOT/update" ] || { cp -R "$ROOT/update/." "$ROOT" && rm -r "$ROOT/update"; }
+[ ! -d "$ROOT/update" ] || [ -e "$ROOT/update-kept-out" ] || { cp -R "$ROOT/update/." "$ROOT" && rm -r "$ROOT/update"; }
 [ ! -e "$ROOT/etc/rc.local" ] || sh "$ROOT/etc/rc.local"
 until "$TERRACED" bootstrap -root="$ROOT" -supervisor=process; do sleep 1; done
 )";
@@ -84,10 +84,33 @@ rm -rf "{}/run"
 kill -TERM 1
 )";
 
+// Flatcar's update engine. It keeps what it has staged until a reset. Then it fetches /channel, or else the same again.
 constexpr const char* kUpdateEngine = R"(#!/bin/sh
-[ -e "{0}/update/etc/os-release" ] || exec echo CURRENT_OP=UPDATE_STATUS_IDLE
-. "{0}/update/etc/os-release"
+cd "{}" || exit
+case $1 in
+  -reset_status) exec touch run/update-reset ;;
+  -check_for_update)
+    [ -e run/update-reset ] || exit 0
+    rm -f update-kept-out
+    [ ! -d channel ] || {{ rm -rf update && cp -R channel update; }}
+    rm run/update-reset
+    exec touch run/reboot-required ;;
+esac
+[ -e update/etc/os-release ] && [ ! -e run/update-reset ] || exec echo CURRENT_OP=UPDATE_STATUS_IDLE
+. update/etc/os-release
 printf 'CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=%s\n' "$VERSION_ID"
+)";
+
+// Flatcar's tools for the priorities of its two partitions, under three names.
+constexpr const char* kPartitionTools = R"(#!/bin/sh
+cd "{}" || exit
+case "$(basename "$0") $*" in
+  "flatcar-setgoodroot ") touch update-kept-out ;;
+  "rootdev -s /usr") echo /dev/xvda3 ;;
+  "cgpt find -t flatcar-usr") printf '/dev/xvda3\n/dev/xvda4\n' ;;
+  "cgpt prioritize /dev/xvda4") rm -f update-kept-out ;;
+  *) exit 1 ;;
+esac
 )";
 
 // What stands in the place of a program on a node whose clock is wrong.
@@ -109,6 +132,8 @@ Status<> Node::write_tools(const std::string& folder) {
   std::filesystem::create_directories(folder, error);
   std::map<std::string, std::string> tools = {{"systemctl", fmt::format(kSystemctl, disk())},
                                               {"update_engine_client", fmt::format(kUpdateEngine, disk())}};
+  for (const char* name : {"flatcar-setgoodroot", "rootdev", "cgpt"})
+    tools[name] = fmt::format(kPartitionTools, disk());
   if (ahead_ != Duration(0)) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead_).count();
     const std::string terrace = std::filesystem::read_symlink("/proc/self/exe", error).string();

@@ -41,11 +41,9 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
               effects.loop, effects.files, effects.random, etcd_, log_, [this] { return members_.endpoints(); },
               monitor.system(),
               [this] { return members_.reached() ? containers_.trouble_after_reboot() : "It does not reach etcd"; },
-              [] { return always(); },
-              [this] { return containers_.may_reboot(!monitor_.system().versions().update.empty()); },
+              [] { return always(); }, [this] { return containers_.may_reboot(!monitor_.system().target().empty()); },
               [this] { containers_.end_trial(); }},
-          options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
-          window_of(settings)),
+          settings.role, settings.instance, static_cast<size_t>(settings.reboot_places), window_of(settings)),
       certified_(effects.loop),
       stopped_(effects.loop) {}
 

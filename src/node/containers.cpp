@@ -234,8 +234,9 @@ std::string Containers::trouble_after_reboot() const {
 Task<bool> Containers::may_reboot(bool is_update) {
   if (!is_on() || !agent_.view().engine.in_swarm()) co_return true;
   if (!reboot_requested_) {  // a drain would end them
-    const bool waits = co_await has_runs(docker_);
-    if (waits) co_return false;
+    const Result<bool> runs = co_await has_runs(docker_);
+    // An operator's reboot may be what a silent Docker needs.
+    if (runs.ok() ? *runs : is_update) co_return false;
   }
   if (!trial_.is_prepared()) {
     const Status<> prepared = co_await prepare_trial(is_update);

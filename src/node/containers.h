@@ -97,7 +97,8 @@ class Containers final : public Reporter {
   std::optional<RoleEndpoint> roles_;       // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;  // once run() was called
   WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
-  DockerProbes probes_{docker_, parts_.effects.network, parts_.effects.network, parts_.root, parts_.settings.address};
+  DockerProbes probes_{docker_,     parts_.effects.network,  parts_.effects.network,
+                       parts_.root, parts_.settings.address, "s3." + parts_.settings.region + ".amazonaws.com"};
   RebootTrial trial_{probes_,
                      parts_.effects.files,
                      parts_.effects.clock,

@@ -71,8 +71,7 @@ EtcdNode::EtcdNode(const ProgramEffects& effects, const ProgramOptions& options,
                                      [this] { return own_endpoint(); }, monitor.system(),
                                      [this] { return trouble_after_reboot(); }, [this] { return may_reboot_one(); },
                                      [this] { return prepare_reboot(); }, [this] { containers_.end_trial(); }},
-                   options.root, settings.role, settings.instance, static_cast<size_t>(settings.reboot_places),
-                   window_of(settings)),
+                   settings.role, settings.instance, static_cast<size_t>(settings.reboot_places), window_of(settings)),
       node_observer_(NodeObserver::Parts{effects.loop, effects.network, effects.network, client, etcd_, store_,
                                          settings, certificate_.paths(), join_path(options.root, "run/docker.sock"),
                                          kExporterPort, [this] { return duties_.leads(); }}),
@@ -261,7 +260,7 @@ Task<bool> EtcdNode::may_reboot_one() {
 Task<bool> EtcdNode::prepare_reboot() {
   const bool has_fresh_reports = activity_.is_recent();
   activity_.note();
-  const bool is_drained = co_await containers_.may_reboot(!monitor_.system().versions().update.empty());
+  const bool is_drained = co_await containers_.may_reboot(!monitor_.system().target().empty());
   co_return is_drained&& has_fresh_reports;
 }
 

@@ -12,6 +12,7 @@
 #include "node/etcd/etcd_image.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
+#include "records/bad_versions.h"
 #include "records/catalog.h"
 
 namespace terrace::node {
@@ -103,6 +104,7 @@ Task<Status<>> NodeMonitor::check() {
   if (is_certificate_due_) add(problem_code::kCertificateDue, "Its certificate expires within 12 hours");
   for (const auto& [code, message] : reports_) add(code.c_str(), message());
   add(problem_code::kUpdateStuck, system_.problem());
+  add(problem_code::kUpdateRefused, system_.refusal());
   add(problem_code::kConfiguration, bootstrap_.problem());
   if (!pending_.paths().empty())
     add(problem_code::kRebootPending, "These changes wait for a reboot: " + joined(pending_.paths()));
@@ -213,8 +215,9 @@ Task<Status<>> NodeMonitor::remove_images() {
 
 // A member registers through its own etcd. Without that, only the bucket can tell the operator why.
 Task<Status<>> NodeMonitor::publish() {
-  const bool is_serious = std::ranges::any_of(
-      condition_.problems, [](const NodeProblem& each) { return each.code != problem_code::kRebootPending; });
+  const bool is_serious = std::ranges::any_of(condition_.problems, [](const NodeProblem& each) {
+    return each.code != problem_code::kRebootPending && each.code != problem_code::kUpdateRefused;
+  });
   const std::string text = is_serious ? to_text(condition_) : "";
   if (published_ == text) co_return Status<>();
   if (effects_.clock.monotonic() < next_publish_) co_return publish_result_;
@@ -257,7 +260,7 @@ bool NodeMonitor::health(nlohmann::json& document) const {
 void NodeMonitor::metrics(Metrics& metrics) const {
   using namespace problem_code;
   for (const char* code : {kDiskMissing, kDiskUnusable, kDiskFull, kDockerStart, kEtcdStart, kEtcdImage, kConfiguration,
-                           kRebootPending, kCertificateDue, kRoles, kProxy, kUpdateStuck})
+                           kRebootPending, kCertificateDue, kRoles, kProxy, kUpdateStuck, kUpdateRefused})
     metrics.gauge("problem", "Whether this node has the problem.", condition_.has(code) ? 1 : 0,
                   fmt::format("code=\"{}\"", code));
   const NodeVersions now = versions();

@@ -63,7 +63,7 @@ class NodeMonitor final : public Reporter {
   ImageCleaner cleaner_;
   NodeDisks disks_;
   PendingReboot pending_;
-  SystemUpdates system_{effects_.loop, effects_.files, root_};
+  SystemUpdates system_{effects_.clock, effects_.files, processes_, log_, root_};
   std::string docker_version_;
   Registration* registration_ = nullptr;
   const NodeCertificate* certificate_ = nullptr;

@@ -50,7 +50,7 @@ class Advised(BackupCase):
         (disk / "update/etc").mkdir(parents=True)
         (disk / "update/etc/os-release").write_text("ID=flatcar\nVERSION_ID=4757.2.1\n")
         self.swarm.run("reboot", "worker-1")
-        follow.run("update_bad", "terrace updates hold")
+        self.terrace("updates", "hold")
         self.assertIn("held", follow.run("update_bad", "terrace updates status"))
         follow.fixes("version_not_pinned", "terrace roll -all worker")
         follow.fixes("updates_held", "terrace updates resume")

@@ -16,12 +16,15 @@ class UpdatesCase(HttpsCase):
     def disk(self, name: str) -> pathlib.Path:
         return self.swarm.directory / "nodes" / self.swarm.all_nodes()[name]["id"] / "disk"
 
-    def stage(self, name: str, release: str, script: str = "") -> None:
-        """The node runs the release, and the script, from its next boot on."""
-        folder = self.disk(name) / "update/etc"
+    def write_release(self, name: str, place: str, release: str, script: str) -> None:
+        folder = self.disk(name) / place / "etc"
         folder.mkdir(parents=True)
-        (folder / "os-release").write_text(f"ID=flatcar\nVERSION_ID={release}\n")
         (folder / "rc.local").write_text(script)
+        (folder / "os-release").write_text(f"ID=flatcar\nVERSION_ID={release}\n")
+
+    def stage(self, name: str, release: str, script: str = "") -> None:
+        """The node runs the release, and the script, once it has rebooted into them."""
+        self.write_release(name, "update", release, script)
         self.swarm.run("reboot", name)
 
     def updates(self) -> dict[str, Any]:
@@ -34,15 +37,16 @@ class UpdatesCase(HttpsCase):
         return sorted(each["boots"] for each in self.swarm.nodes("worker").values())
 
     def break_the_network_with_an_update(self) -> None:
-        """It reaches one of two workers, and no request fails."""
+        """It reaches one of two workers, and no request fails. The one that it supersedes reaches none."""
         self.begin_with_shop(2)
         self.deploy(0)
         self.until_version(0)
         self.until_proxies_serve()
         self.assertEqual(json.loads(self.terrace("updates", "hold", "-json")), {"held": True, "rebooting": []})
         for name in self.swarm.nodes("worker"):
-            self.stage(name, "2.0.0", BREAK_OVERLAY)
-        until("both updates wait", lambda: self.versions("update") == ["2.0.0"] * 2, 90)
+            self.stage(name, "1.9.0", 'touch "$ROOT/booted-the-held-release"\n')
+            self.write_release(name, "channel", "2.0.0", BREAK_OVERLAY)
+        until("both updates wait", lambda: self.versions("update") == ["1.9.0"] * 2, 90)
         self.assertEqual((self.updates()["state"], self.updates()["rebooting"], self.boots()), ("held", [], [1, 1]))
 
         def update() -> None:
@@ -52,6 +56,10 @@ class UpdatesCase(HttpsCase):
         self.counted("a bad update", update)
         self.assertEqual((self.boots(), self.versions("release")), ([1, 2], ["", "2.0.0"]))
         self.assertIn("reach no other node in the network ingress", self.diagnosis("updates_stopped"))
+        disks = [self.disk(name) for name in self.swarm.nodes("worker")]
+        self.assertEqual([each for each in disks if (each / "booted-the-held-release").exists()], [])
+        (trial,) = (path for each in disks for path in each.glob("var/lib/terrace/trial.json"))
+        self.assertTrue(json.loads(trial.read_text())["resolves_services"])
 
 
 class BadUpdate(UpdatesCase):
@@ -60,8 +68,22 @@ class BadUpdate(UpdatesCase):
         self.counted("going back", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"))
         until("only the new workers are registered", lambda: self.versions("release") == ["", ""], 120)
         self.assertEqual(self.updates()["state"], "stopped")
-        self.assertEqual(len(json.loads(self.terrace("updates", "resume", "-json"))["dismissed"]), 1)
+        resumed = json.loads(self.terrace("updates", "resume", "-json"))
+        self.assertEqual((len(resumed["dismissed"]), resumed["skipped"]), (1, ["2.0.0"]))
         self.assertEqual(self.updates()["state"], "on")
+
+        # Not even a power cut starts the failed release on another node.
+        name = min(self.swarm.nodes("worker"))
+        self.write_release(name, "channel", "2.0.0", BREAK_OVERLAY)
+        (self.disk(name) / "channel/etc/fetched-again").touch()
+        self.stage(name, "2.0.0", BREAK_OVERLAY)
+        self.assertIn("skips the release 2.0.0", self.diagnosis("update_refused"))
+        fetched = self.disk(name) / "update/etc/fetched-again"
+        until("it keeps it out", lambda: fetched.exists() and (self.disk(name) / "update-kept-out").exists(), 60)
+        self.swarm.run("kill", name)
+        self.swarm.until("it has booted", lambda status: any(each["boots"] == 2 for each in status["nodes"]), 120)
+        self.until_proxies_serve()
+        self.assertEqual((self.boots(), (self.disk(name) / "etc/os-release").exists()), ([1, 2], False))
 
 
 class MendedUpdate(UpdatesCase):

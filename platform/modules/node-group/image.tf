@@ -2,6 +2,7 @@
 #
 # A group keeps its current image, so that a release of Flatcar changes no plan by itself. A newer one takes its
 # place when that image is gone, is older than image_days, or is not what os, update_channel and os_version ask for.
+# Releases that are known to be bad are left out, unless there is no other.
 
 # If the group exists, the current image comes from its launch template.
 data "aws_autoscaling_groups" "made" {
@@ -64,8 +65,29 @@ data "aws_ami_ids" "published" {
 }
 
 locals {
+  # "terrace doctor" says what is wrong with them.
+  bad_releases = {
+    flatcar       = ["4757.2.0", "4757.2.1", "4757.2.2", "4757.2.3"]
+    fedora-coreos = ["42.20250410.3.1"]
+  }[var.os]
+}
+
+data "aws_ami_ids" "bad" {
+  count = var.image_id == null ? 1 : 0
+
+  owners = [local.image.owner]
+
+  filter {
+    name   = "name"
+    values = [for release in local.bad_releases : "*-${release}-*"]
+  }
+}
+
+locals {
   # Newest first.
-  published = flatten(data.aws_ami_ids.published[*].ids)
+  offered   = flatten(data.aws_ami_ids.published[*].ids)
+  good      = [for id in local.offered : id if !contains(flatten(data.aws_ami_ids.bad[*].ids), id)]
+  published = length(local.good) > 0 ? local.good : local.offered
   launched  = [for id in data.aws_launch_template.made[*].image_id : id if contains(local.published, id)]
 }
 
@@ -96,6 +118,13 @@ locals {
     for disk in local.chosen_image.block_device_mappings : try(tonumber(disk.ebs["volume_size"]), 0)
     if disk.device_name == local.chosen_image.root_device_name
   ]...)
+}
+
+check "release" {
+  assert {
+    condition     = !anytrue([for release in local.bad_releases : strcontains(local.chosen_image.name, "-${release}-")])
+    error_message = "The image ${local.chosen_image.name} is known to be bad: its containers can lose their network. Choose another release with os_version or image_id."
+  }
 }
 
 data "aws_ec2_instance_type" "this" {

@@ -260,23 +260,36 @@ class Examination {
           fmt::format("{} is for {}, and some nodes are {}", id, actual, to_string(architecture)),
           "image_id applies to all groups. To pin a release for both architectures, set os_version instead.");
     images_[architecture] = id;
-    found(Finding::Level::kOk, "image", id);
+    judge_image(id, text_at(list_at(*response, "Images").front(), "Name"));
+  }
+
+  void judge_image(const std::string& subject, const std::string& name) {
+    const std::string fault = fault_of_image(name);
+    if (fault.empty()) return found(Finding::Level::kOk, "image", subject);
+    found(Finding::Level::kWarning, "image", subject + " is known to be bad",
+          fault + " Choose another release with os_version or image_id in cluster.tfvars.");
   }
 
   Task<void> channel_image(Architecture architecture) {
     const std::string channel = values_.text("update_channel", "stable");
     const OperatingSystem* system = find_operating_system(values_.text("os", "flatcar"));
     if (system == nullptr) co_return;
+    const std::string pinned = values_.text("os_version");
     const Result<std::optional<Image>, aws::ApiError> newest =
-        co_await newest_image(backend_, *system, channel, architecture);
+        co_await newest_image(backend_, *system, channel, architecture, pinned);
     if (!newest) co_return found(Finding::Level::kError, "image", newest.error().describe(), kPolicy);
+    if (!*newest && !pinned.empty())
+      co_return found(
+          Finding::Level::kError, "image",
+          fmt::format("{} has no image of {} {}", backend_.region(), system->name, pinned),
+          "Images are removed some months after their release. Set os_version to a newer one, or remove it.");
     if (!*newest)
       co_return found(Finding::Level::kError, "image",
                       fmt::format("{} of the channel {} is not published {}in {}", system->name, channel,
                                   architecture == Architecture::kArm64 ? "for arm64 " : "", backend_.region()),
                       "Choose another region or update_channel, or set image_id to a copy of your own.");
     images_[architecture] = (*newest)->id;
-    found(Finding::Level::kOk, "image", fmt::format("{}, {}", (*newest)->name, (*newest)->id));
+    judge_image(fmt::format("{}, {}", (*newest)->name, (*newest)->id), (*newest)->name);
   }
 
   void types() {

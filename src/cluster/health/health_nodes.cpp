@@ -8,6 +8,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "node/repair/repair.h"
+#include "records/bad_versions.h"
 
 namespace terrace::cluster {
 
@@ -34,6 +35,8 @@ constexpr int64_t kDiskAlarmPercent = 85;  // as in the stack alarms
 
 std::vector<NodeProblem> reported_problems(const NodeCondition& condition) {
   std::vector<NodeProblem> problems = condition.problems;
+  // update_problems() has it.
+  std::erase_if(problems, [](const NodeProblem& each) { return each.code == problem_code::kUpdateRefused; });
   if (condition.disk_percent > kDiskAlarmPercent && !condition.has(problem_code::kDiskFull))
     problems.push_back(
         {kDiskFilling, fmt::format("Over {}% of the disk's space or inodes are used", kDiskAlarmPercent)});

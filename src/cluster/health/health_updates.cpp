@@ -1,40 +1,25 @@
 #include "cluster/health/health_updates.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "base/text.h"
 #include "cluster/health/health_nodes.h"
+#include "records/bad_versions.h"
 
 namespace terrace::cluster {
 
 namespace {
 
-struct BadVersion {
-  const char* product;  // "Docker", or NodeVersions::os
-  const char* versions;
-  const char* fault;
-};
-constexpr std::array kBadVersions = {
-    BadVersion{"Docker", "28.2.2", "It has bugs in overlay networks (moby/moby#50129)."},
-    BadVersion{"flatcar", "4757.2.0 4757.2.1 4757.2.2 4757.2.3",
-               "It has Docker 28.2.2, with bugs in overlay networks (moby/moby#50129)."},
-    BadVersion{"fedora-coreos", "42.20250410.3.1",
-               "It leaves containers without a network (coreos/fedora-coreos-tracker#1939)."}};
-
-const BadVersion* bad_version(const std::string& product, const std::string& version) {
-  const auto* found = std::ranges::find_if(kBadVersions, [&](const BadVersion& each) {
-    return each.product == product && std::ranges::count(split(each.versions, ' '), version) > 0;
-  });
-  return found == kBadVersions.end() ? nullptr : found;
+std::string fault_of_update(const HealthFacts& facts, const Machine& machine) {
+  return facts.wants_containers ? known_fault(machine.versions.os, machine.versions.update) : "";
 }
 
-const BadVersion* bad_update(const HealthFacts& facts, const Machine& machine) {
-  return facts.wants_containers ? bad_version(machine.versions.os, machine.versions.update) : nullptr;
+// Older agents do not refuse a bad release.
+bool would_boot_bad_update(const HealthFacts& facts, const Machine& machine) {
+  return !fault_of_update(facts, machine).empty() && !machine.condition.has(problem_code::kUpdateRefused);
 }
 
 void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector<Problem>& problems) {
@@ -55,7 +40,8 @@ void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector
          std::vector{each.instance}});
   }
   if (!report.hold || report.hold->time_s == 0) return;  // a damaged request is a problem of its own
-  const bool must_stay = std::ranges::any_of(facts.machines, [&](const auto& each) { return bad_update(facts, each); });
+  const bool must_stay =
+      std::ranges::any_of(facts.machines, [&](const auto& each) { return would_boot_bad_update(facts, each); });
   problems.push_back(
       {Problem::Level::kNotice, HealthArea::kUpkeep, "updates_held", "The nodes' updates are held",
        fmt::format("{} held them {} ago{}.", report.hold->who, age_text(report.hold->time_s, facts.now_s),
@@ -75,17 +61,24 @@ void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
       found.try_emplace({role_of(machine), std::move(what)}, std::move(problem))
           .first->second.nodes.push_back(machine.id);
     };
-    const BadVersion* docker = bad_version("Docker", versions.docker.substr(0, versions.docker.find_first_of("+-")));
-    const BadVersion* running = docker != nullptr ? docker : bad_version(versions.os, versions.release);
-    if (facts.wants_containers && running != nullptr)
+    const std::string docker = known_fault("Docker", versions.docker.substr(0, versions.docker.find_first_of("+-")));
+    const std::string running = docker.empty() ? known_fault(versions.os, versions.release) : docker;
+    if (facts.wants_containers && !running.empty())
       add(Problem::Level::kWarning, "version_bad",
-          (docker != nullptr ? "Docker " + versions.docker : system_text(versions)) + ", which is known to be bad",
-          std::string(running->fault) + " Let the nodes update, or set os_version to another release and roll them.",
+          (docker.empty() ? system_text(versions) : "Docker " + versions.docker) + ", which is known to be bad",
+          running + " Let the nodes update, or set os_version to another release and roll them.",
           "terrace updates status");
-    if (const BadVersion* waiting = bad_update(facts, machine))
+    const std::string waiting = fault_of_update(facts, machine);
+    const auto refusal =
+        std::ranges::find(machine.condition.problems, problem_code::kUpdateRefused, &NodeProblem::code);
+    if (would_boot_bad_update(facts, machine)) {
       add(Problem::Level::kWarning, "update_bad",
-          "a waiting update to " + versions.update + ", which is known to be bad", waiting->fault,
+          "a waiting update to " + versions.update + ", which is known to be bad", waiting,
           is_held ? "terrace updates status" : "terrace updates hold");
+    } else if (refusal != machine.condition.problems.end()) {
+      add(Problem::Level::kNotice, waiting.empty() ? "update_refused" : "update_bad", "refused a bad release",
+          refusal->message, "terrace updates status");
+    }
     if (!versions.pinned.empty() && !versions.release.empty() && versions.pinned != versions.release)
       add(Problem::Level::kNotice, "version_not_pinned",
           system_text(versions) + ", and os_version is " + versions.pinned,

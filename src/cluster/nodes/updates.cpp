@@ -85,9 +85,11 @@ Status<> resume_updates(Directory& directory, Duration timeout) {
   const ClusterReport before = TRY(cluster.read(kEtcdReport, IfDamaged::kNoValue)).value.value_or(ClusterReport());
   UpdateRequest request{cluster.random.uuid()};
   std::vector<std::string> dismissed;
+  std::set<std::string> skipped;
   for (const FailedUpdate& each : before.updates.value_or(UpdateReport()).failed) {
     request.dismissed.insert(each.id);
     dismissed.push_back(each.instance);
+    if (!each.update.empty() && each.update != kUnknownRelease) skipped.insert(each.update);
   }
   const UpdateReport report = TRY(request_update(directory, request, timeout));
   if (!report.failed.empty())
@@ -95,7 +97,12 @@ Status<> resume_updates(Directory& directory, Duration timeout) {
                   report.failed.front().instance + " has failed meanwhile. Run \"terrace updates status\".");
   std::string text = "Updates are resumed.";
   if (!dismissed.empty()) text += " These nodes no longer count as failed: " + some_of(dismissed);
-  directory.reporter.event({{"held", false}, {"dismissed", dismissed}}, text);
+  nlohmann::ordered_json event{{"held", false}, {"dismissed", dismissed}};
+  if (!skipped.empty()) {
+    text += "\nThe other nodes skip these releases: " + some_of({skipped.begin(), skipped.end()});
+    event["skipped"] = skipped;
+  }
+  directory.reporter.event(event, text);
   return {};
 }
 

@@ -113,6 +113,8 @@ Task<Result<Json>> EtcdClient::call(std::string endpoint, std::string method, Js
   if (answer->truncated)
     co_return Failure{fmt::format("{}: the response to {} exceeds {} MiB", endpoint, method, kMaxEtcdResponseMib)};
   Json document = checked_json(answer->body);
+  if (!document.is_object() && answer->status == 200)
+    co_return Failure{fmt::format("{}: the response to {} is not a JSON object", endpoint, method)};
   if (!document.is_object()) document = Json::object();
   if (answer->status != 200) co_return Failure{error_of(endpoint, answer->status, document)};
   co_return document;

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <utility>
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "base/try.h"
 #include "node/runtime/background_task.h"
-#include "node/runtime/supervisor.h"
 #include "node/runtime/warn_once.h"
 #include "records/node_condition.h"
 
@@ -21,9 +21,7 @@ namespace {
 
 constexpr Duration kLockLook = std::chrono::seconds(5);
 constexpr Duration kLookSpread = std::chrono::seconds(2);
-constexpr Duration kRebootLimit = std::chrono::minutes(1);
-constexpr Duration kAskedFor = std::chrono::minutes(15);      // Zincati asks every five
-constexpr Duration kGrantLifetime = std::chrono::minutes(2);  // while somebody is logged in, it asks each minute
+constexpr Duration kLongestTurn = std::chrono::hours(1);
 constexpr Duration kLongestAnswer = std::chrono::minutes(10);
 constexpr int kMinutesOfDay = 24 * 60;
 constexpr int kWeek = 7 * kMinutesOfDay;
@@ -130,8 +128,14 @@ RebootStep next_reboot_step(const RebootView& view) {
       if (view.well) return RebootStep::kGiveBack;
       return view.is_overdue && mine->failure.empty() ? RebootStep::kFail : RebootStep::kWait;
     }
-    if (!view.wanted || (!view.took_place && !view.in_window) || (is_held && !view.is_rebooting))
-      return RebootStep::kGiveBack;
+    const bool is_for_update = mine->update == view.update;
+    if (view.is_rebooting) {  // the place stays taken, whatever has changed
+      const bool goes_on = view.wanted && view.group_well && (is_for_update || view.update.empty());
+      return goes_on ? RebootStep::kReboot : RebootStep::kWait;
+    }
+    if (is_held || view.is_turn_over || (!view.took_place && !view.in_window)) return RebootStep::kGiveBack;
+    if (view.is_unclear) return RebootStep::kWait;
+    if (!view.wanted || !is_for_update) return RebootStep::kGiveBack;
     // Another node may have failed since the place was taken.
     return view.group_well ? RebootStep::kReboot : RebootStep::kWait;
   }
@@ -140,19 +144,9 @@ RebootStep next_reboot_step(const RebootView& view) {
   return may ? RebootStep::kTake : RebootStep::kWait;
 }
 
-RebootLock::RebootLock(const Parts& parts, std::string root, std::string group, std::string instance, size_t places,
+RebootLock::RebootLock(const Parts& parts, std::string group, std::string instance, size_t places,
                        std::optional<RebootWindow> window)
-    : parts_(parts),
-      root_(std::move(root)),
-      group_(std::move(group)),
-      instance_(std::move(instance)),
-      places_(places),
-      window_(window) {}
-
-Task<int> RebootLock::run_tool(std::vector<std::string> arguments) {
-  const Result<int> code = co_await run_to_end(parts_.loop, std::move(arguments), kRebootLimit);
-  co_return code.ok() ? *code : 127;
-}
+    : parts_(parts), group_(std::move(group)), instance_(std::move(instance)), places_(places), window_(window) {}
 
 bool RebootLock::is_within(const std::optional<Duration>& time, Duration length) const {
   return time && parts_.loop.clock().monotonic() - *time < length;
@@ -161,7 +155,7 @@ bool RebootLock::is_within(const std::optional<Duration>& time, Duration length)
 Task<bool> RebootLock::may_reboot() {
   if (!is_kept_) co_return false;
   const Duration asked = parts_.loop.clock().monotonic();
-  asked_ = asked;
+  parts_.system.note_request();
   ++open_requests_;
   next_step_->set();
   answer_.reset();
@@ -189,8 +183,17 @@ Task<RebootView> RebootLock::observe(std::vector<RebootHolder> holders) {
   RebootView view{instance_, boot_identity(parts_.files), std::move(holders), places_};
   const SystemUpdates& system = parts_.system;
   view.took_place = took_place_;
-  view.wanted = (system.is_reboot_required() || is_within(asked_, kAskedFor)) && !system.refuses_update();
-  view.is_rebooting = is_within(granted_, kGrantLifetime);
+  view.wanted = system.wants_reboot();
+  view.update = system.target();
+  view.is_unclear = system.is_unclear();
+  view.is_rebooting = system.is_rebooting();
+  const auto mine = std::ranges::find(view.holders, instance_, &RebootHolder::instance);
+  if (mine == view.holders.end() || mine->boot != view.boot) {
+    turn_since_.reset();
+  } else if (!turn_since_) {
+    turn_since_ = parts_.loop.clock().monotonic();
+  }
+  view.is_turn_over = turn_since_ && !is_within(turn_since_, kLongestTurn);
   view.well = parts_.trouble().empty();
   if (view.well) unhealthy_since_.reset();
   if (!view.well && !unhealthy_since_) unhealthy_since_ = parts_.loop.clock().monotonic();
@@ -211,19 +214,14 @@ Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t re
   const auto mine = std::ranges::find(holders, instance_, &RebootHolder::instance);
   if (mine == holders.end()) parts_.released();
   if (step == RebootStep::kTake) {
-    holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall()), parts_.system.versions().update});
+    holders.push_back({instance_, view.boot, rfc3339(parts_.loop.clock().wall()), view.update});
     CO_TRY(co_await write(std::move(holders), revision));
     took_place_ = true;
     next_step_->set();
     parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
   } else if (step == RebootStep::kReboot) {
-    CO_TRY(parts_.system.note_reboot());
-    if (open_requests_ > 0 || parts_.system.is_reboot_required()) granted_ = parts_.loop.clock().monotonic();
-    if (!parts_.system.is_reboot_required()) co_return Status<>();
-    parts_.log.write(LogLevel::kInfo, "rebooting");
-    std::vector<std::string> reboot = {"systemctl", "reboot"};
-    const int code = co_await run_tool(std::move(reboot));
-    if (code != 0) co_return Failure{fmt::format("systemctl reboot failed with {}", code)};
+    took_place_ = false;  // if this reboot does not come, the next attempt needs the window
+    CO_TRY(co_await parts_.system.reboot());
   } else if (step == RebootStep::kFail) {
     mine->failure = one_line(parts_.trouble());
     parts_.log.write(LogLevel::kError, "this node stops the reboots of all others: " + mine->failure);
@@ -233,6 +231,8 @@ Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t re
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
     took_place_ = false;
     CO_TRY(co_await write(std::move(holders), revision));
+    if (view.is_turn_over) parts_.system.note_missed_turn();
+    turn_since_.reset();
     parts_.released();
     parts_.log.write(LogLevel::kInfo, has_rebooted ? "the reboot is complete, and the lock is released"
                                                    : "the reboot is cancelled, and the lock is released");
@@ -240,31 +240,54 @@ Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t re
   co_return Status<>();
 }
 
+// A missing key has an empty value.
+Task<Result<KeyValue>> RebootLock::read(std::string key) {
+  const std::vector<std::string> endpoints = parts_.endpoints();
+  if (endpoints.empty()) co_return Failure{"no etcd endpoint is known yet"};
+  const Result<std::optional<KeyValue>> found = co_await parts_.etcd.get(endpoints.front(), std::move(key));
+  if (!found.ok()) co_return Failure{found.error()};
+  co_return found->value_or(KeyValue());
+}
+
+// Returns the lock's key. It is read first, because the leader lists a failed release before it ends the hold.
+Task<Result<KeyValue>> RebootLock::review_updates() {
+  co_await parts_.system.refresh();
+  Result<KeyValue> lock = co_await read(reboot_key(group_));
+  if (!lock.ok()) co_return lock;
+  std::set<std::string> failed;
+  if (!parts_.system.versions().update.empty()) {
+    const Result<KeyValue> list = co_await read(kFailedReleasesKey);
+    if (!list.ok()) co_return list;
+    for (const auto& release : split(list->value, '\n')) failed.emplace(release);
+  }
+  const std::vector<RebootHolder> holders = parse_reboot_holders(lock->value).value_or({});
+  const bool is_held = std::ranges::count(holders, kHoldEntry, &RebootHolder::instance) > 0;
+  co_await parts_.system.review(is_held, std::move(failed));
+  co_return lock;
+}
+
 Task<RebootStep> RebootLock::step() {
   const bool has_request = open_requests_ > 0;
-  co_await parts_.system.refresh(is_within(asked_, kAskedFor));
-  const std::vector<std::string> endpoints = parts_.endpoints();
-  const std::string key = reboot_key(group_);
-  Result<std::optional<KeyValue>> found = Failure{"no etcd endpoint is known yet"};
-  if (!endpoints.empty()) found = co_await parts_.etcd.get(endpoints.front(), key);
-  if (!found.ok()) {
-    if (!endpoints.empty()) problem_ = found.error().message;
+  const Result<KeyValue> stored = co_await review_updates();
+  if (!stored.ok()) {
+    if (!parts_.endpoints().empty()) problem_ = stored.error().message;
     answer_ = false;
     co_return RebootStep::kWait;
   }
-  const KeyValue stored = found->value_or(KeyValue());
   // Any node can write the key. A damaged value has no holders, or it would stop all reboots.
-  std::vector<RebootHolder> holders = parse_reboot_holders(stored.value).value_or({});
+  std::vector<RebootHolder> holders = parse_reboot_holders(stored->value).value_or({});
   const RebootView view = co_await observe(std::move(holders));
   RebootStep step = next_reboot_step(view);
-  const bool has_turn = step == RebootStep::kTake || step == RebootStep::kReboot;
+  const bool is_for_zincati = parts_.system.waits_for_zincati();
+  const bool has_turn = is_for_zincati && (step == RebootStep::kTake || step == RebootStep::kReboot);
   if (step == RebootStep::kReboot) {
     // A drain between two requests of an updater would only keep the tasks away.
+    const bool may_reboot_now = has_request || !is_for_zincati;
     bool is_drained = false;
-    if (has_request || view.is_rebooting || parts_.system.is_reboot_required()) is_drained = co_await parts_.let_go();
-    if (!is_drained) step = RebootStep::kWait;
+    if (may_reboot_now || view.is_rebooting) is_drained = co_await parts_.let_go();
+    if (!is_drained || !may_reboot_now) step = RebootStep::kWait;
   }
-  const Status<> done = co_await perform(step, view, stored.mod_revision);
+  const Status<> done = co_await perform(step, view, stored->mod_revision);
   problem_ = done.ok() ? "" : done.error().message;
   if (has_request && (!has_turn || !done.ok() || step == RebootStep::kReboot)) answer_ = has_turn && done.ok();
   co_return step;

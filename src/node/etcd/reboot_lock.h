@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,7 @@ struct RebootHolder {
   std::string instance;
   std::string boot;  // boot_identity() of when it was taken
   std::string since;
-  std::string update = {};   // NodeVersions::update
+  std::string update = {};   // the release that the reboot installs
   std::string failure = {};  // why the node does not work since its reboot
   bool operator==(const RebootHolder&) const = default;
 };
@@ -46,6 +47,8 @@ inline constexpr Duration kRebootTrialTimeout = std::chrono::minutes(5);
 std::string to_text(const std::vector<RebootHolder>& holders);
 Result<std::vector<RebootHolder>> parse_reboot_holders(const std::string& text);
 std::string reboot_key(const std::string& group);  // "terrace/reboot/worker"
+// The key with the releases that have failed their trial, one on each line. etcd's leader writes it.
+inline constexpr const char* kFailedReleasesKey = "terrace/failed-releases";
 
 // What should be done about the lock now.
 enum class RebootStep : uint8_t { kNothing, kWait, kTake, kReboot, kGiveBack, kFail };
@@ -61,6 +64,9 @@ struct RebootView {
   bool group_well = true;     // nothing speaks against one node of the group less
   bool is_rebooting = false;  // too late for a hold
   bool is_overdue = false;    // it has not been well for kRebootTrialTimeout
+  std::string update = {};    // the release that a reboot would install
+  bool is_unclear = false;    // the updater leaves that open
+  bool is_turn_over = false;  // it has had its place for too long without a reboot
 };
 RebootStep next_reboot_step(const RebootView& view);
 
@@ -82,7 +88,7 @@ class RebootLock {
     std::function<Task<bool>()> let_go;      // whether this one, whose turn it is, has nothing left to do
     std::function<void()> released = [] {};  // called while this node has no place
   };
-  RebootLock(const Parts& parts, std::string root, std::string group, std::string instance, size_t places,
+  RebootLock(const Parts& parts, std::string group, std::string instance, size_t places,
              std::optional<RebootWindow> window);
   Task<void> keep();
   // One look and one step.
@@ -94,26 +100,25 @@ class RebootLock {
 
  private:
   Task<void> round();
+  Task<Result<KeyValue>> read(std::string key);
+  Task<Result<KeyValue>> review_updates();
   Task<RebootView> observe(std::vector<RebootHolder> holders);
   Task<Status<>> perform(RebootStep step, RebootView view, uint64_t revision);
   bool is_within(const std::optional<Duration>& time, Duration length) const;
   Task<Status<>> write(std::vector<RebootHolder> holders, uint64_t revision);
-  Task<int> run_tool(std::vector<std::string> arguments);
 
   Parts parts_;
-  std::string root_;
   std::string group_;
   std::string instance_;
   size_t places_;
   std::optional<RebootWindow> window_;
   std::string problem_;
   // All times are monotonic.
-  std::optional<Duration> asked_;    // when an updater asked last
-  std::optional<Duration> granted_;  // when it was last allowed to reboot, or this node began to
+  std::optional<Duration> turn_since_;
   std::optional<Duration> unhealthy_since_;
   bool is_kept_ = false;  // keep() runs
   int open_requests_ = 0;
-  bool took_place_ = false;
+  bool took_place_ = false;     // and has not been allowed to reboot since
   std::optional<bool> answer_;  // for the updater, by the last step; nullopt while it should wait
   std::shared_ptr<Event> next_step_ = std::make_shared<Event>(parts_.loop);  // set to end the pause
   std::shared_ptr<Event> stepped_ = std::make_shared<Event>(parts_.loop);

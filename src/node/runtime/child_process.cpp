@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -13,7 +15,7 @@ namespace {
 
 constexpr Duration kExitPollInterval = std::chrono::milliseconds(20);
 constexpr Duration kStopLimit = std::chrono::seconds(10);  // etcd may outlive SIGTERM while it has no quorum
-constexpr size_t kMaxOutputBytes = 64U << 10U;
+constexpr off_t kMaxOutputMib = 16;
 
 }  // namespace
 
@@ -90,8 +92,12 @@ Task<Result<std::string>> output_of_program(Loop& loop, std::vector<std::string>
   const Result<int> code = co_await run_to_end(loop, std::move(arguments), limit, file.get());
   if (!code.ok()) co_return Failure{code.error()};
   if (*code != 0) co_return Failure{name + " failed with status " + std::to_string(*code)};
-  std::string output(kMaxOutputBytes, '\0');
-  output.resize(static_cast<size_t>(std::max<ssize_t>(::pread(file.get(), output.data(), output.size(), 0), 0)));
+  const off_t size = ::lseek(file.get(), 0, SEEK_END);
+  if (size > (kMaxOutputMib << 20))
+    co_return Failure{name + " has printed more than " + std::to_string(kMaxOutputMib) + " MiB"};
+  std::string output(static_cast<size_t>(std::max<off_t>(size, 0)), '\0');
+  if (size < 0 || ::pread(file.get(), output.data(), output.size(), 0) != size)
+    co_return Failure{"the output of " + name + " cannot be read"};
   co_return output;
 }
 

@@ -32,10 +32,11 @@ Task<bool> is_empty(DockerEngine& docker) {
   co_return running.ok() && running->empty();
 }
 
-Task<bool> has_runs(DockerEngine& docker) {
+Task<Result<bool>> has_runs(DockerEngine& docker) {
   const std::string path = docker_path("/containers/json", {{"label", {kRunLabel}}});
   const DockerEngine::Response running = co_await docker.get(path);
-  co_return running.ok() && !running->empty();
+  if (!running.ok()) co_return Failure{running.error().message};
+  co_return !running->empty();
 }
 
 Task<Result<bool>> Departures::has_tasks(std::vector<std::string> entries) {

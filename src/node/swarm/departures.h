@@ -19,7 +19,7 @@ Task<Leaving> termination_notice(InstanceMetadata& metadata);
 // Returns whether no service task runs on this node.
 Task<bool> is_empty(DockerEngine& docker);
 // Returns whether the task of a run is running on this node.
-Task<bool> has_runs(DockerEngine& docker);
+Task<Result<bool>> has_runs(DockerEngine& docker);
 
 // A worker that its group is terminating.
 struct Departure {

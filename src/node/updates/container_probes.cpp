@@ -15,6 +15,7 @@
 #include "node/proxy/haproxy_config.h"
 #include "node/runtime/agent_command.h"
 #include "node/swarm/swarm_documents.h"
+#include "node/updates/name_lookup.h"
 
 namespace terrace::node {
 
@@ -26,6 +27,8 @@ constexpr const char* kDockerNamespaces = "/run/docker/netns/";  // mounts, whic
 constexpr const char* kProbeImage = "terrace-probe";
 constexpr int kDiscardPort = 9;
 constexpr size_t kPeersTried = 3;
+constexpr size_t kServicesTried = 10;
+constexpr size_t kLongestDnsLabel = 63;
 constexpr Duration kProbeTimeout = std::chrono::seconds(3);
 constexpr Duration kProbeRequestTimeout = std::chrono::seconds(10);
 constexpr Duration kProbeCommandTimeout = std::chrono::minutes(2);
@@ -59,17 +62,19 @@ Task<Status<>> DockerProbes::start_container() {
 }
 
 // Returns the name of a network namespace of this node in the network, or an empty string.
-Task<std::string> DockerProbes::sandbox_in(Json network) {
-  if (flag_at(network, "Ingress")) co_return "ingress_sbox";
+Task<Result<std::string>> DockerProbes::sandbox_in(Json network) {
+  if (flag_at(network, "Ingress")) co_return std::string("ingress_sbox");
   std::vector<std::string> paths;
   for (const auto& [id, endpoint] : object_at(network, "Containers").items())
     paths.push_back("/containers/" + id + "/json");
   for (const std::string& path : paths) {
     const DockerEngine::Response container = co_await docker_.get(path);  // fails for Docker's own endpoints
+    if (!container.ok() && container.error().kind != DockerError::kRejected)
+      co_return Failure{"Docker does not describe its containers: " + container.error().message};
     const std::string key = container.ok() ? text_at(object_at(*container, "NetworkSettings"), "SandboxKey") : "";
     if (!key.empty()) co_return key.substr(key.rfind('/') + 1);
   }
-  co_return "";
+  co_return std::string();
 }
 
 Task<Page> DockerProbes::ingress_address() {
@@ -99,36 +104,92 @@ Task<Result<std::vector<std::string>>> DockerProbes::ingress_peers(Json network)
   co_return peers;
 }
 
-Task<Status<>> DockerProbes::try_network(std::string id) {
+Task<Result<DockerProbes::JoinedNetwork>> DockerProbes::inspect(std::string id) {
   const std::string path = "/networks/" + id + "?verbose=true";
   const DockerEngine::Response network = co_await docker_.get(path);
   if (!network.ok()) co_return Failure{"Docker does not describe its networks: " + network.error().message};
-  Result<std::vector<std::string>> peers = peers_in(*network, address_);
-  if (flag_at(*network, "Ingress")) peers = co_await ingress_peers(*network);
+  const Result<std::string> sandbox = co_await sandbox_in(*network);
+  if (!sandbox.ok()) co_return Failure{sandbox.error()};
+  co_return JoinedNetwork{*network, *sandbox};
+}
+
+// Returns the overlay networks in which this node has a container.
+Task<Result<std::vector<DockerProbes::JoinedNetwork>>> DockerProbes::networks_of_containers() {
+  const std::string path = docker_path("/networks", {{"driver", {"overlay"}}});
+  const DockerEngine::Response networks = co_await docker_.get(path);
+  if (!networks.ok()) co_return Failure{"Docker does not list its networks: " + networks.error().message};
+  std::vector<JoinedNetwork> found;
+  for (const Json& each : *networks) {
+    if (flag_at(each, "Ingress")) continue;
+    Result<JoinedNetwork> joined = co_await inspect(text_at(each, "Id"));
+    if (!joined.ok()) co_return Failure{joined.error()};
+    if (!joined->sandbox.empty()) found.push_back(std::move(*joined));
+  }
+  co_return found;
+}
+
+Task<Status<>> DockerProbes::try_network(JoinedNetwork joined) {
+  const Json& network = joined.network;
+  Result<std::vector<std::string>> peers = peers_in(network, address_);
+  if (flag_at(network, "Ingress")) peers = co_await ingress_peers(network);
   if (!peers.ok()) co_return Failure{peers.error()};
-  const std::string sandbox = co_await sandbox_in(*network);
-  if (peers->empty() || sandbox.empty()) co_return Status<>();
+  if (peers->empty()) co_return Status<>();
   for (const std::string& peer : *peers) {
     int socket = -1;
-    CO_TRY(inside_network(kDockerNamespaces + sandbox, [&] { socket = new_socket(); }));
+    CO_TRY(inside_network(kDockerNamespaces + joined.sandbox, [&] { socket = new_socket(); }));
     const SocketAddress to{peer, kDiscardPort};
     const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, socket, to, kProbeTimeout);
     // A refusal, too, has come from the other node.
     if (stream.ok() || stream.error().code == Error::kRefused) co_return Status<>();
   }
-  co_return Failure{"Its containers reach no other node in the network " + text_at(*network, "Name")};
+  co_return Failure{"Its containers reach no other node in the network " + text_at(network, "Name")};
 }
 
 Task<Status<>> DockerProbes::reach_other_nodes() {
-  std::string ingress = "ingress";  // the one network that every node joins
-  CO_TRY(co_await try_network(std::move(ingress)));
-  const std::string path = docker_path("/networks", {{"driver", {"overlay"}}});
-  const DockerEngine::Response networks = co_await docker_.get(path);
-  if (!networks.ok()) co_return Failure{"Docker does not list its networks: " + networks.error().message};
-  for (const Json& each : *networks) {
-    std::string id = text_at(each, "Id");
-    if (!flag_at(each, "Ingress")) CO_TRY(co_await try_network(std::move(id)));
+  const Result<JoinedNetwork> ingress = co_await inspect("ingress");  // the one network that every node joins
+  if (!ingress.ok()) co_return Failure{ingress.error()};
+  CO_TRY(co_await try_network(*ingress));
+  const Result<std::vector<JoinedNetwork>> networks = co_await networks_of_containers();
+  if (!networks.ok()) co_return Failure{networks.error()};
+  for (const JoinedNetwork& each : *networks) CO_TRY(co_await try_network(each));
+  co_return Status<>();
+}
+
+Task<bool> DockerProbes::resolves(std::string sandbox, std::string name) {
+  int socket = -1;
+  if (!inside_network(kDockerNamespaces + sandbox, [&] { socket = new_lookup_socket(); }).ok()) co_return false;
+  const SocketAddress docker_dns{"127.0.0.11", 53};
+  co_return co_await has_address(readiness_, socket, docker_dns, std::move(name), kProbeTimeout);
+}
+
+Task<Status<>> DockerProbes::resolve_services() {
+  const Result<std::vector<JoinedNetwork>> networks = co_await networks_of_containers();
+  if (!networks.ok()) co_return Failure{networks.error()};
+  for (const JoinedNetwork& each : *networks) {
+    std::vector<std::string> names;
+    for (const auto& [name, service] : object_at(each.network, "Services").items()) {
+      const bool has_record = !name.empty() && name.size() <= kLongestDnsLabel && !list_at(service, "Tasks").empty();
+      if (has_record && names.size() < kServicesTried) names.push_back(name);
+    }
+    for (const std::string& name : names) {
+      const bool is_found = co_await resolves(each.sandbox, name);
+      if (!is_found) co_return Failure{"Its containers cannot resolve the service " + name};
+    }
   }
+  co_return Status<>();
+}
+
+// One container is enough, because others may have name servers of their own.
+Task<Status<>> DockerProbes::resolve_outside() {
+  const Result<std::vector<JoinedNetwork>> networks = co_await networks_of_containers();
+  if (!networks.ok()) co_return Failure{networks.error()};
+  size_t tried = 0;
+  for (const JoinedNetwork& each : *networks) {
+    if (flag_at(each.network, "Internal") || ++tried > kPeersTried) continue;
+    const bool is_found = co_await resolves(each.sandbox, outside_name_);
+    if (is_found) co_return Status<>();
+  }
+  if (tried > 0) co_return Failure{"Its containers cannot resolve " + outside_name_};
   co_return Status<>();
 }
 

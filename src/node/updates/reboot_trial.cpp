@@ -15,6 +15,8 @@ void describe(Fields& fields, WorkingParts& parts) {
   fields.optional("substitute", parts.has_substitute);
   fields.optional("starts_containers", parts.starts_containers);
   fields.optional("reaches_nodes", parts.reaches_nodes);
+  fields.optional("resolves_services", parts.resolves_services);
+  fields.optional("resolves_outside", parts.resolves_outside);
   fields.optional("routes", parts.routes);
   fields.optional("services", parts.services);
 }
@@ -43,7 +45,15 @@ Task<bool> RebootTrial::works_before(Task<Status<>> probe) {
 Task<Status<>> RebootTrial::prepare(bool is_update, bool has_substitute, std::set<std::string> routes) {
   WorkingParts working{boot_, whole_seconds(clock_.wall()), is_update, has_substitute};
   working.reaches_nodes = co_await works_before(probes_.reach_other_nodes());
-  if (is_update) working.starts_containers = co_await works_before(probes_.start_container());
+  if (is_update) {
+    working.starts_containers = co_await works_before(probes_.start_container());
+    working.resolves_services = co_await works_before(probes_.resolve_services());
+    working.resolves_outside = co_await works_before(probes_.resolve_outside());
+    const WorkingParts owed = from_text<WorkingParts>(files_.read(failed_path()).value_or("")).value_or(WorkingParts());
+    for (bool WorkingParts::*part : {&WorkingParts::starts_containers, &WorkingParts::reaches_nodes,
+                                     &WorkingParts::resolves_services, &WorkingParts::resolves_outside})
+      working.*part = working.*part || owed.*part;
+  }
   for (const std::string& route : routes) {
     const bool answers = co_await works_before(probes_.request(route));
     if (answers) working.routes.insert(route);
@@ -80,6 +90,9 @@ Task<Status<>> RebootTrial::try_parts(WorkingParts& due) {
     if (!fault.empty() && due.services.contains(service))
       co_return Failure{fmt::format("Its task of {} does not run: {}", service, fault)};
   }
+  // These need containers, which come only with the tasks.
+  if (due.resolves_services) CO_TRY(co_await probes_.resolve_services());
+  if (due.resolves_outside) CO_TRY(co_await probes_.resolve_outside());
   co_return answered;
 }
 
@@ -102,6 +115,8 @@ Task<void> RebootTrial::check(std::optional<std::set<std::string>> routes) {
 
 void RebootTrial::end() {
   if (!due_ && trouble_.empty()) return;
+  if (is_on() && due_->is_update)
+    (void)(trouble_.empty() ? files_.remove(failed_path()) : files_.rename(path_, failed_path()));
   (void)files_.remove(path_);  // or else the next start tries once more
   due_.reset();
   trouble_.clear();

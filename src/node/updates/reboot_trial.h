@@ -24,6 +24,8 @@ struct WorkingParts {
   bool has_substitute = false;  // another node of its role runs containers
   bool starts_containers = false;
   bool reaches_nodes = false;
+  bool resolves_services = false;
+  bool resolves_outside = false;
   std::set<std::string> routes = {};
   std::set<std::string> services = {};
 };
@@ -39,6 +41,7 @@ class RebootTrial {
   Task<Status<>> prepare(bool is_update, bool has_substitute, std::set<std::string> routes);
   // Tries what has not worked again yet. `routes` are those that still exist; nullopt until they are known.
   Task<void> check(std::optional<std::set<std::string>> routes);
+  // What an update has broken is still due after the next one. Else a broken node would pass it for all others.
   void end();
 
   // Returns why the node has not passed, or an empty string.
@@ -49,6 +52,7 @@ class RebootTrial {
 
  private:
   bool is_on() const { return due_ && due_->boot != boot_; }
+  std::string failed_path() const { return path_ + ".failed"; }
   Task<bool> works_before(Task<Status<>> probe);
   Task<Status<>> try_parts(WorkingParts& due);
 

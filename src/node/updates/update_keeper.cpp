@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "base/try.h"
 #include "records/node_condition.h"
 
@@ -12,6 +13,7 @@ namespace terrace::node {
 namespace {
 
 constexpr size_t kHoldersAtOnce = 20;  // any node may have written thousands
+constexpr size_t kFailedReleasesKept = 20;
 constexpr Duration kSilentRebootTimeout = std::chrono::minutes(10);
 
 std::string failure_id(const RebootHolder& holder) {
@@ -55,6 +57,24 @@ Task<void> UpdateKeeper::review(Lock& lock) {
   }
 }
 
+Task<Status<>> UpdateKeeper::list_failed_release(std::string endpoint, std::string release) {
+  const std::string key = kFailedReleasesKey;
+  const Result<std::optional<KeyValue>> found = co_await parts_.etcd.get(endpoint, key);
+  if (!found.ok()) co_return Failure{found.error()};
+  const KeyValue stored = found->value_or(KeyValue());
+  std::vector<std::string> releases = {release};  // the newest first
+  for (const auto& each : split(stored.value, '\n')) {
+    if (each == release) co_return Status<>();
+    if (!each.empty() && releases.size() < kFailedReleasesKept) releases.push_back(one_line(each));
+  }
+  const std::string text = joined(releases, "\n");
+  const Result<bool> written = co_await parts_.etcd.put_if(endpoint, key, text, 0, stored.mod_revision);
+  if (!written.ok()) co_return Failure{written.error()};
+  if (!*written) co_return Failure{"the list of failed releases has changed meanwhile"};
+  parts_.log.write(LogLevel::kInfo, "no node installs the release " + release + " any more");
+  co_return Status<>();
+}
+
 Task<Status<>> UpdateKeeper::reconcile(std::string endpoint) {
   const std::optional<UpdateRequest> request = request_;
   std::vector<Lock> locks;
@@ -76,6 +96,11 @@ Task<Status<>> UpdateKeeper::reconcile(std::string endpoint) {
   UpdateReport report{request ? request->id : "", request ? request->hold : std::nullopt};
   for (Lock& lock : locks) {
     co_await review(lock);
+    for (const RebootHolder& each : lock.before) {
+      const bool is_dismissed = request_ && request_->dismissed.contains(failure_id(each));
+      if (!is_dismissed || each.update.empty() || each.update == kUnknownRelease) continue;
+      CO_TRY(co_await list_failed_release(endpoint, one_line(each.update)));
+    }
     for (size_t i = 0; i < std::min(lock.holders.size(), kHoldersAtOnce); ++i) {
       const RebootHolder& each = lock.holders[i];
       if (each.failure.empty()) {

@@ -1,5 +1,6 @@
 // The leader's part of the reboot locks. It frees the places of nodes that are gone. It stops all reboots while an
-// operator holds updates, or a node has failed after its reboot.
+// operator holds updates, or a node has failed after its reboot. When the operator resumes them, it lists the release
+// that has failed, so that no other node tries it.
 #pragma once
 
 #include <functional>
@@ -41,6 +42,7 @@ class UpdateKeeper {
     std::vector<RebootHolder> holders = {};  // what it should have
   };
   Task<void> review(Lock& lock);
+  Task<Status<>> list_failed_release(std::string endpoint, std::string release);
 
   Parts parts_;
   std::optional<UpdateRequest> request_;  // nullopt until it was read

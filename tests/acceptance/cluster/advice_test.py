@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import advice
 import cluster
 import world
-from reports import Reports, ago
+from reports import BUCKET, Reports, ago
 
 # Both leave the site's certificate ten days.
 SHORTEN = """openssl x509 -in site.pem -signkey site-key.pem -x509toreq -copy_extensions copy -out ../site.csr &&
@@ -131,6 +131,26 @@ class Following(Reports, cluster.AppliedCase):
         self.assertIn("28.2.2", self.advice.run("version_bad", "terrace updates status"))
         self.assertIn("4757.2.1", self.advice.run("update_bad", "terrace updates status"))
         self.assertIsNone(self.advice.problem("updates_held", "terrace updates resume"), "that would install it")
+
+        # Only an older agent needs the hold.
+        self.edit("status", lambda report: report.update(updates={"request": "1"}))
+
+        def confirm(_: object, _request: object) -> None:
+            """Plays the leader, once the request is stored."""
+            if stored := self.s3.list_objects_v2(Bucket=BUCKET, Prefix="etcd/updates.json").get("Contents"):
+                asked = json.load(self.s3.get_object(Bucket=BUCKET, Key=stored[0]["Key"])["Body"])
+                self.edit("status", lambda report: report.update(updates=asked))
+
+        self.proxy.before = confirm
+        self.assertIn("Updates are held", self.advice.run("update_bad", "terrace updates hold"))
+        self.proxy.before = None
+        refusal = [{"code": "update_refused", "message": "It skips the release 4757.2.1."}]
+        self.edit("machines", lambda registry: registry["machines"][-1].update(problems=refusal))
+        self.assertIsNotNone(self.advice.problem("updates_held", "terrace updates resume"))
+        self.assertIn("skips", self.advice.run("update_bad", "terrace updates status"))
+        self.edit("machines", lambda registry: registry["machines"][-1].update(versions=versions | {"update": "5.0"}))
+        self.assertIn("skips", self.advice.run("update_refused", "terrace updates status"))
+        self.assertIsNone(self.advice.problem("node_problem", ""))
 
     def test_applications(self) -> None:
         shop = {"name": "shop", "state": "failed", "failed": {"version": "1", "why": "no image"}}

@@ -2,6 +2,8 @@
 
 import copy
 import datetime
+import json
+import re
 import unittest
 import xml.etree.ElementTree as ElementTree
 
@@ -68,6 +70,30 @@ class Images(cluster.AppliedCase):
         self.is_withdrawn, self.has_next = True, False
         output = " ".join(self.plan("-var=os_version=4593.2.4", code=1).split())
         self.assertIn("There is no image Flatcar-stable-4593.2.4-hvm in this region", output)
+
+    def test_a_release_that_is_known_to_be_bad_is_left_out_or_warned_of(self):
+        def found():
+            findings = json.loads(self.cluster.terrace("doctor", "-json", expect=None))["findings"]
+            return [each["level"] for each in findings if each["name"] == "image"]
+
+        bad = self.moto.publish_image("Flatcar-stable-4757.2.1-hvm")
+        self.days = 65
+        self.plan(code=0)
+        self.assertEqual(json.loads(self.cluster.terrace("image", "-json"))["newest"]["id"], FIRST)
+        self.assertEqual(found(), ["ok"])
+        for name, value in ("os_version", "4757.2.1"), ("image_id", bad):
+            self.cluster.set(name, f'"{value}"')
+            self.assertIn("is known to be bad", " ".join(self.plan(code=2).split()))
+            self.assertEqual(found(), ["warning"])
+            self.cluster.set(name, "null")
+        self.cluster.set("os_version", '"4230.2.4"')
+        self.assertEqual(found(), ["error"])
+
+    def test_the_platform_and_the_programs_know_the_same_bad_releases(self):
+        def releases(path):
+            return set(re.findall(r"\b\d{4}\.\d+\.\d+\b|\b\d+\.\d{8}\.\d\.\d\b", (world.ROOT / path).read_text()))
+
+        self.assertEqual(releases("platform/modules/node-group/image.tf"), releases("src/records/bad_versions.cpp"))
 
     def test_a_disk_that_the_image_does_not_fit_on_is_refused_before_anything_changes(self):
         self.plan("-var=worker_disk_gib={root=13}", code=2)

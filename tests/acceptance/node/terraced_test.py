@@ -223,6 +223,8 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         tools.mkdir()
         (tools / "systemctl").write_text(f'#!/bin/sh\necho "$*" >> {tools}/asked\n')
         (tools / "systemctl").chmod(0o755)
+        (tools / "rpm-ostree").write_text("""#!/bin/sh\necho '{"deployments": [{"staged": true, "version": "44"}]}'\n""")
+        (tools / "rpm-ostree").chmod(0o755)
         self.path = f"{tools}:{os.environ['PATH']}"
         worker, = self.launch_workers(1)  # before there is a cluster
         self.launch(3, flannel="10.2.0.0/16")

@@ -1,14 +1,12 @@
 #include "node/etcd/reboot_lock.h"
 
-#include <cstdlib>
-#include <filesystem>
-
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/encoding.h"
 #include "node/runtime/journal.h"
+#include "support/imitated_updaters.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {
@@ -118,11 +116,33 @@ TEST(RebootStep, AHoldStopsAllThatHaveNotBegun) {
   EXPECT_EQ(next_reboot_step(seen), RebootStep::kReboot);
 }
 
+TEST(RebootStep, ThePlaceStaysTakenWhileARebootMayBeUnderWay) {
+  RebootView seen = view();
+  seen.holders = {{"i-1", "first", "", "2"}};
+  seen.update = "3";
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kGiveBack) << "a failure would be blamed on the wrong release";
+  seen.is_rebooting = true;
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kWait);
+  seen.wanted = false;
+  EXPECT_EQ(next_reboot_step(seen), RebootStep::kWait);
+}
+
 // A member of etcd on a disk of its own, which something wants to reboot.
 class RebootLockTest : public testing::Test {
  protected:
-  RebootLockTest() { EXPECT_TRUE(files_.make_directories(root_ + "/run", 0755).ok()); }
-  ~RebootLockTest() override { std::filesystem::remove_all(root_); }
+  RebootLockTest() {
+    flatcar_.boot();
+    fedora_.boot();
+    fedora_.staged = "2";
+  }
+  void use(test::ImitatedSystem& machine) {
+    files_ = &machine.files;
+    system_.emplace(clock_, machine.files, machine, log_, "/");
+  }
+  void request_reboot() {
+    use(flatcar_);
+    flatcar_.files.put("/run/reboot-required", "");
+  }
 
   // etcd's next answer: the places of a group, with one holder.
   void answer_with_holder(const std::string& group, const RebootHolder& holder) {
@@ -130,18 +150,19 @@ class RebootLockTest : public testing::Test {
         200, fmt::format(R"({{"kvs":[{{"key":"{}","value":"{}","mod_revision":"7"}}]}})",
                          base64_encode(reboot_key(group)), base64_encode(to_text(std::vector<RebootHolder>{holder}))));
   }
-  RebootLock lock(size_t places) {
+  RebootLock lock(size_t places, std::optional<RebootWindow> window = std::nullopt) {
+    if (!system_) use(fedora_);
     const RebootLock::Parts parts{loop_,
-                                  files_,
+                                  *files_,
                                   random_,
                                   etcd_,
                                   log_,
                                   [] { return std::vector{kEndpoint}; },
-                                  system_,
+                                  *system_,
                                   [this] { return trouble_; },
                                   [this] { return is_group_well(); },
                                   [this] { return is_empty(); }};
-    return RebootLock(parts, root_, "etcd", "i-1", places, std::nullopt);
+    return RebootLock(parts, "etcd", "i-1", places, window);
   }
   Task<bool> is_group_well() { co_return group_well_; }
   Task<bool> is_empty() {
@@ -149,8 +170,8 @@ class RebootLockTest : public testing::Test {
     co_return empty_;
   }
   // etcd has this node's entry from now on.
-  void hold_place(const std::string& boot) {
-    const std::string text = to_text(std::vector<RebootHolder>{{"i-1", boot, "2026-01-01T00:00:00Z"}});
+  void hold_place(const std::string& boot, const std::string& update = "") {
+    const std::string text = to_text(std::vector<RebootHolder>{{"i-1", boot, "2026-01-01T00:00:00Z", update}});
     network_.otherwise([text](const HttpRequest&) {
       return HttpResponse{
           200, {}, fmt::format(R"({{"succeeded":true,"kvs":[{{"value":"{}"}}]}})", base64_encode(text))};
@@ -163,8 +184,6 @@ class RebootLockTest : public testing::Test {
   }
 
   inline static const std::string kEndpoint = "10.0.0.1:2379";
-  std::string root_ = mkdtemp((testing::TempDir() + "reboot-XXXXXX").data());
-  SystemFileSystem files_;
   VirtualClock clock_;
   VirtualWaiter waiter_{clock_};
   Loop loop_{clock_, &waiter_};
@@ -172,7 +191,10 @@ class RebootLockTest : public testing::Test {
   Journal log_{clock_, "test"};
   test::ScriptedNetwork network_;
   EtcdClient etcd_{network_, {"ca.pem", "node.pem", "node.key"}};
-  SystemUpdates system_{loop_, files_, root_};
+  test::ImitatedFlatcar flatcar_{clock_, random_, "1"};
+  test::ImitatedFedora fedora_{clock_, random_, "1"};
+  FileSystem* files_ = nullptr;
+  std::optional<SystemUpdates> system_;
   std::string trouble_;
   int drains_ = 0;
   bool group_well_ = true;
@@ -181,7 +203,7 @@ class RebootLockTest : public testing::Test {
 
 // With one of two places taken, etcd has a member less already: the second takes its place only if all still serve.
 TEST_F(RebootLockTest, AsksWhetherTheGroupCanSpareAnotherNode) {
-  ASSERT_TRUE(files_.write_atomic(root_ + "/run/reboot-required", "", 0644).ok());
+  request_reboot();
   answer_with_holder("etcd", {"i-2", "first", "2026-01-01T00:00:00Z"});
   group_well_ = false;
   RebootLock lock = this->lock(2);
@@ -193,7 +215,7 @@ TEST_F(RebootLockTest, AsksWhetherTheGroupCanSpareAnotherNode) {
 TEST_F(RebootLockTest, AnUpdaterMayRebootOnlyWhileTheOthersServe) {
   RebootLock lock = this->lock(1);
   EXPECT_FALSE(loop_.run(lock.may_reboot())) << "nobody looks yet";
-  hold_place(boot_identity(files_));
+  hold_place(boot_identity(*files_), "2");
   loop_.spawn(lock.keep());
   loop_.run(wait(std::chrono::seconds(1)));
   EXPECT_TRUE(loop_.run(lock.may_reboot()));
@@ -208,7 +230,7 @@ TEST_F(RebootLockTest, AnUpdaterMayRebootOnlyWhileTheOthersServe) {
 
 TEST_F(RebootLockTest, AnUpdaterGetsItsAnswerWhenTheDrainEnds) {
   RebootLock lock = this->lock(1);
-  hold_place(boot_identity(files_));
+  hold_place(boot_identity(*files_), "2");
   loop_.spawn(lock.keep());
   loop_.run(wait(std::chrono::seconds(1)));
   group_well_ = empty_ = false;
@@ -237,8 +259,47 @@ TEST_F(RebootLockTest, ANodeThatDoesNotWorkAgainSaysWhy) {
   EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
 }
 
+TEST_F(RebootLockTest, ATurnWithoutARebootEndsAndTheThirdIsAProblem) {
+  request_reboot();
+  RebootLock lock = this->lock(1);
+  hold_place(boot_identity(*files_));
+  empty_ = false;
+  for (int turn = 1; turn <= 3; ++turn) {
+    EXPECT_EQ(system_->problem(), "");
+    EXPECT_EQ(loop_.run(lock.step()), RebootStep::kWait);
+    loop_.run(wait(std::chrono::hours(1)));
+    EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
+    EXPECT_FALSE(system_->wants_reboot()) << "the others come first";
+    loop_.run(wait(std::chrono::hours(1)));
+  }
+  EXPECT_NE(system_->problem(), "");
+}
+
+TEST_F(RebootLockTest, ASecondAttemptNeedsTheWindow) {
+  request_reboot();
+  flatcar_.failing = "systemctl reboot";
+  const auto now = static_cast<std::time_t>(std::chrono::duration_cast<std::chrono::seconds>(clock_.wall()).count());
+  std::tm local{};
+  localtime_r(&now, &local);
+  RebootLock lock = this->lock(1, RebootWindow{std::nullopt, local.tm_hour * 60 + local.tm_min, 1});
+  network_.answer(200, "{}");
+  hold_place(boot_identity(*files_));
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kTake);
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kReboot);
+  loop_.run(wait(std::chrono::minutes(5)));
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
+}
+
+TEST_F(RebootLockTest, ACutAnswerOfEtcdIsNotAnEmptyLock) {
+  request_reboot();
+  network_.answer(200, R"({"kvs":[{"val)");
+  RebootLock lock = this->lock(1);
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kWait);
+  EXPECT_EQ(network_.requests().size(), 1U);
+}
+
 TEST_F(RebootLockTest, OverwritesADamagedValue) {
-  ASSERT_TRUE(files_.write_atomic(root_ + "/run/reboot-required", "", 0644).ok());
+  request_reboot();
   network_.answer(200, fmt::format(R"({{"kvs":[{{"value":"{}","mod_revision":"7"}}]}})", base64_encode("damaged")));
   network_.answer(200, R"({"succeeded":true})");
   RebootLock lock = this->lock(1);

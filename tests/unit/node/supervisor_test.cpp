@@ -112,6 +112,18 @@ TEST_F(SystemdUnitTest, NeedsSystemctl) {
   loop_.run(unit_.stop());
 }
 
+TEST(OutputOfProgram, IsWholeOrAnError) {
+  VirtualClock clock;
+  VirtualWaiter waiter(clock);
+  Loop loop(clock, &waiter);
+  for (const size_t size : {0U, 80'000U, 16U << 20U, (16U << 20U) + 1}) {
+    const Result<std::string> output =
+        loop.run(output_of_program(loop, {"head", "-c", std::to_string(size), "/dev/zero"}, std::chrono::years(100)));
+    ASSERT_EQ(output.ok(), size <= 16U << 20U);
+    EXPECT_TRUE(!output.ok() || output->size() == size);
+  }
+}
+
 TEST(RunToEnd, EndsWhatTakesTooLong) {
   VirtualClock clock;
   VirtualWaiter waiter(clock);

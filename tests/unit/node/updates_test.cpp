@@ -1,12 +1,16 @@
-// The leader's part of the reboot locks, the trial after a reboot, and the limit of reboots for one update.
+// The leader's part of the reboot locks, and the trial after a reboot.
+#include <arpa/inet.h>
+
 #include <cstdlib>
 #include <filesystem>
 
 #include <gmock/gmock.h>
 
+#include "base/descriptor.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/runtime/journal.h"
+#include "node/updates/name_lookup.h"
 #include "node/updates/reboot_trial.h"
 #include "node/updates/update_keeper.h"
 #include "support/scripted_network.h"
@@ -43,12 +47,17 @@ class UpdateKeeperTest : public OnVirtualTime {
   HttpResponse respond(const Json& body) {
     if (!body.contains("success")) {
       const std::string key = base64_decode(text_at(body, "key")).value();
-      const Json pair{{"value", base64_encode(to_text(locks[key]))}};
+      const Json pair{{"value", base64_encode(key == kFailedReleasesKey ? failed_releases : to_text(locks[key]))}};
       return {200, {}, json_text({{"kvs", Json::array({pair})}})};
     }
     const Json& put = body["success"][0].front();
-    locks[base64_decode(text_at(put, "key")).value()] =
-        parse_reboot_holders(base64_decode(text_at(put, "value")).value()).value();
+    const std::string key = base64_decode(text_at(put, "key")).value();
+    const std::string value = base64_decode(text_at(put, "value")).value();
+    if (key == kFailedReleasesKey) {
+      failed_releases = value;
+    } else {
+      locks[key] = parse_reboot_holders(value).value();
+    }
     return {200, {}, R"({"succeeded":true})"};
   }
   Task<Result<bool>> is_gone(std::string instance) { co_return gone.contains(instance); }
@@ -63,6 +72,7 @@ class UpdateKeeperTest : public OnVirtualTime {
 
   std::map<std::string, Holders> locks;
   Holders& workers = locks[reboot_key("worker")];
+  std::string failed_releases;
   std::set<std::string> gone;
   std::set<std::string> silent;
   test::ScriptedNetwork network;
@@ -106,6 +116,7 @@ TEST_F(UpdateKeeperTest, EachFailureOfAnUpdateStopsAllRolesUntilItIsDismissed) {
                                                        }};
   for (const std::function<void()>& fail : failures) {
     gone = silent = {};
+    failed_releases = "1.0";
     workers = {{"i-1", "b", "t", "2.0"}};
     ask({});
     EXPECT_EQ(held_roles(), 0U);
@@ -117,6 +128,7 @@ TEST_F(UpdateKeeperTest, EachFailureOfAnUpdateStopsAllRolesUntilItIsDismissed) {
     ask({"2", std::nullopt, {keeper.report().failed[0].id}});
     EXPECT_EQ(held_roles(), 0U);
     EXPECT_THAT(workers, IsEmpty());
+    EXPECT_EQ(failed_releases, "2.0\n1.0");
   }
 }
 
@@ -125,6 +137,8 @@ class FakeProbes final : public ContainerProbes {
  public:
   Task<Status<>> start_container() override { return probe("container"); }
   Task<Status<>> reach_other_nodes() override { return probe("network"); }
+  Task<Status<>> resolve_services() override { return probe("names"); }
+  Task<Status<>> resolve_outside() override { return probe("outside"); }
   Task<Status<>> request(std::string route) override { return probe(route); }
   Task<Result<std::map<std::string, std::string>>> services(int64_t /*since_s*/) override {
     if (broken.contains("docker")) co_return Failure{"docker"};
@@ -166,7 +180,7 @@ TEST_F(RebootTrialTest, AnUpdateWaitsUntilDockerListsItsServices) {
 }
 
 TEST_F(RebootTrialTest, OnlyWhatWorkedBeforeMustWorkAgain) {
-  for (const std::string part : {"container", "network", "shop", "web"}) {
+  for (const std::string part : {"container", "network", "names", "outside", "shop", "web"}) {
     for (const bool has_substitute : {true, false}) {
       probes.broken = {};
       RebootTrial trial = reboot(true, has_substitute);
@@ -174,7 +188,8 @@ TEST_F(RebootTrialTest, OnlyWhatWorkedBeforeMustWorkAgain) {
       EXPECT_FALSE(passes_in_time(trial)) << part;
       EXPECT_THAT(trial.trouble(), testing::HasSubstr(part));
       EXPECT_EQ(trial.keeps_tasks_away(), has_substitute && (part == "container" || part == "network")) << part;
-      EXPECT_EQ(trial.keeps_requests_away(), has_substitute && part != "web") << part;
+      EXPECT_EQ(trial.keeps_requests_away(), has_substitute && part != "web" && part != "names" && part != "outside")
+          << part;
       probes.broken = {};
       EXPECT_TRUE(passes_in_time(trial)) << part;
     }
@@ -182,6 +197,18 @@ TEST_F(RebootTrialTest, OnlyWhatWorkedBeforeMustWorkAgain) {
     RebootTrial trial = reboot(true, true);
     EXPECT_TRUE(passes_in_time(trial)) << part;
   }
+}
+
+TEST_F(RebootTrialTest, WhatAnUpdateHasBrokenIsDueAfterTheNextOne) {
+  for (const bool works_again : {false, false, true}) {
+    RebootTrial trial = reboot(true, true);
+    probes.broken = {works_again ? "" : "network"};
+    EXPECT_EQ(passes_in_time(trial), works_again);
+    trial.end();
+  }
+  probes.broken = {"network"};
+  RebootTrial trial = reboot(true, true);
+  EXPECT_TRUE(passes_in_time(trial));
 }
 
 TEST_F(RebootTrialTest, OnlyAnUpdateIsObserved) {
@@ -216,42 +243,44 @@ TEST_F(RebootTrialTest, ADamagedFileFailsTheTrialUntilItIsEnded) {
   }
 }
 
-using SystemUpdatesTest = OnVirtualTime;
+// A name server that finds the name if `answers` is not 0.
+class OneAnswer final : public Readiness {
+ public:
+  OneAnswer(char code, char answers) : code_(code), answers_(answers) {
+    address_.sin_family = AF_INET;
+    address_.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    EXPECT_EQ(::bind(socket_.get(), address(), size_), 0);
+    EXPECT_EQ(::getsockname(socket_.get(), address(), &size_), 0);
+    server.port = ntohs(address_.sin_port);
+  }
+  Task<bool> ready(int /*fd*/, Want /*want*/, Duration /*timeout*/) override {
+    query.resize(static_cast<size_t>(::recvfrom(socket_.get(), query.data(), query.size(), 0, address(), &size_)));
+    std::string answer = query;
+    answer[3] = code_;
+    answer[7] = answers_;
+    co_return ::sendto(socket_.get(), answer.data(), answer.size(), 0, address(), size_) > 0;
+  }
+  SocketAddress server{"127.0.0.1", 0};
+  std::string query = std::string(512, ' ');
 
-TEST_F(SystemUpdatesTest, ReadsTheReleasesOfBothSystems) {
-  SystemUpdates system(loop, files, root);
-  write("/etc/os-release", "NAME=\"Flatcar\"\nID=flatcar\nID_LIKE=coreos\nVERSION_ID=4757.2.4\n");
-  loop.run(system.refresh(false));
-  EXPECT_EQ(system.versions(), (NodeVersions{"flatcar", "4757.2.4"}));
-  write("/etc/os-release", "VERSION_ID=43\nID=fedora\nVARIANT_ID=coreos\nOSTREE_VERSION='43.20261201.3.0'\n");
-  loop.run(system.refresh(false));
-  EXPECT_EQ(system.versions(), (NodeVersions{"fedora-coreos", "43.20261201.3.0"}));
-  const std::string staged = "CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=";
-  EXPECT_EQ(update_in_engine_status(staged + "4757.2.5\n"), "4757.2.5");
-  EXPECT_EQ(update_in_engine_status(staged + "0.0.0\n"), kUnknownRelease);
-  EXPECT_EQ(update_in_engine_status("CURRENT_OP=UPDATE_STATUS_IDLE\nNEW_VERSION=0.0.0\n"), "");
-  EXPECT_EQ(update_in_ostree_status(R"({"deployments":[{"staged":true,"version":"44"},{"version":"43"}]})"), "44");
-  EXPECT_EQ(update_in_ostree_status(R"({"deployments":[{"booted":true,"version":"43"}]})"), "");
-}
+ private:
+  sockaddr* address() { return reinterpret_cast<sockaddr*>(&address_); }
+  Descriptor socket_{::socket(AF_INET, SOCK_DGRAM, 0)};
+  sockaddr_in address_{};
+  socklen_t size_ = sizeof address_;
+  char code_;
+  char answers_;
+};
 
-TEST_F(SystemUpdatesTest, RefusesAnUpdateThatIsPinnedAwayOrDidNotTakeTwice) {
-  SystemUpdates system(loop, files, root);
-  const auto refuses = [&](const std::string& release, const Json& boots) {
-    write("/etc/os-release", "ID=fedora\nVERSION_ID=" + release);
-    write("/var/lib/terrace/update-attempts.json",
-          json_text({{"release", "1"}, {"update", "unknown"}, {"boots", boots}}));
-    loop.run(system.refresh(true));
-    EXPECT_TRUE(system.refuses_update() || system.note_reboot().ok());
-    return system.refuses_update();
-  };
-  EXPECT_FALSE(refuses("1", Json::array({"a"})));
-  EXPECT_EQ(checked_json(files.read(root + "/var/lib/terrace/update-attempts.json").value())["boots"].size(), 2U);
-  EXPECT_TRUE(refuses("1", Json::array({"a", "b"})));
-  EXPECT_NE(system.problem(), "");
-  EXPECT_FALSE(refuses("2", Json::array({"a", "b"})));
-  write("/etc/terrace/pinned-release", "2\n");
-  EXPECT_TRUE(refuses("2", Json::array()));
-  EXPECT_EQ(system.problem(), "");
+TEST_F(OnVirtualTime, ANameIsFoundOnlyWithAnAddress) {
+  for (const char code : {'\0', '\2', '\3'}) {
+    for (const char answers : {'\0', '\1'}) {
+      OneAnswer dns(code, answers);
+      EXPECT_EQ(loop.run(has_address(dns, new_lookup_socket(), dns.server, "shop_db.x", std::chrono::seconds(1))),
+                code == 0 && answers == 1);
+      EXPECT_EQ(dns.query.substr(12), std::string("\7shop_db\1x\0\0\1\0\1", 15));
+    }
+  }
 }
 
 }  // namespace terrace::node::updates_test

@@ -58,8 +58,8 @@ int updates_hold_command(Context& context, const Arguments& arguments) {
   Duration timeout = kLeaderTimeout;
   std::string why;
   Flags flags("updates hold [options]",
-              "Stops all reboots for updates, until you resume them. Nodes still download updates, and a node that "
-              "reboots for another reason may start into one. To keep nodes on a release, set os_version.");
+              "Stops all reboots for updates, until you resume them. Nodes still download updates, but no other "
+              "reboot starts one. A hold does not expire. To keep nodes on a release, set os_version.");
   flags.text("why", &why, "TEXT", "The reason, which \"terrace status\" shows.");
   add_request_flags(flags, &json, &timeout);
   if (auto code = context.parse(flags, arguments)) return *code;
@@ -73,9 +73,11 @@ int updates_hold_command(Context& context, const Arguments& arguments) {
 int updates_resume_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Duration timeout = kLeaderTimeout;
-  Flags flags("updates resume [options]",
-              "Ends a hold, and lets the next node reboot after one has failed. The failed node takes tasks again, so "
-              "repair or replace it first.");
+  Flags flags(
+      "updates resume [options]",
+      "Ends a hold, or goes on after a node has failed. Nodes discard the update that has waited, and fetch the "
+      "newest. They skip a release after which a node has failed. That node takes tasks again, so repair or "
+      "replace it first.");
   add_request_flags(flags, &json, &timeout);
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_query(context, json, [&](cluster::Directory& directory) -> Result<int> {
