@@ -104,7 +104,7 @@ class ImitatedFlatcar final : public ImitatedSystem {
   std::string passive;         // the release on the other partition; empty while it is overwritten
   bool boots_passive = false;  // that partition has the higher priority
   bool reaches_server = true;
-  std::optional<Duration> installed_at;  // when the engine last gave it the priority
+  Duration installed_at = -std::chrono::hours(1);  // when the engine last gave it the priority
 
  private:
   static constexpr const char* kCompleted = "/run/update_engine_autoupdate_completed";

@@ -72,14 +72,26 @@ locals {
   }[var.os]
 }
 
+# With the same filters, it costs no further request.
 data "aws_ami_ids" "bad" {
   count = var.image_id == null ? 1 : 0
 
-  owners = [local.image.owner]
+  owners     = [local.image.owner]
+  name_regex = "-(${replace(join("|", local.bad_releases), ".", "[.]")})-"
 
   filter {
     name   = "name"
-    values = [for release in local.bad_releases : "*-${release}-*"]
+    values = [local.image.name]
+  }
+
+  filter {
+    name   = "architecture"
+    values = [local.architecture]
+  }
+
+  filter {
+    name   = "virtualization-type"
+    values = ["hvm"]
   }
 }
 

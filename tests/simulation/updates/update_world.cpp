@@ -43,6 +43,8 @@ struct UpdateWorld::Node {
   std::optional<Duration> power_off = {};  // the end of a shutdown
   bool is_off = false;                     // until agent_start
   Duration cut_until{0};
+
+  bool has_just_installed(Duration now) const { return flatcar != nullptr && now - flatcar->installed_at < 40s; }
 };
 
 // etcd's reads and conditional writes.
@@ -220,8 +222,7 @@ Task<void> UpdateWorld::pass(Duration length) {
 
 bool UpdateWorld::is_quiet() const {
   return keeper_->report().rebooting.empty() && std::ranges::all_of(nodes_, [&](const auto& each) {
-           const auto installed = each->flatcar ? each->flatcar->installed_at : std::nullopt;
-           return each->agent != nullptr && !each->power_off && (!installed || now() - *installed > 40s);
+           return each->agent != nullptr && !each->power_off && !each->has_just_installed(now());
          });
 }
 
@@ -296,8 +297,11 @@ void UpdateWorld::pin(const std::string& release) {
 void UpdateWorld::happen(UpdateEvent event) {
   Node& node = *nodes_[static_cast<size_t>(draw_below(static_cast<int>(nodes_.size())))];
   const std::string listed = chaos_.is_flatcar ? "4757.2.1" : "42.20250410.3.1";
-  const std::string next =
-      fmt::format("{}.{}", newest_ < listed ? newest_.substr(0, 4) + "0" : "5000", 100 + ++releases_);
+  const std::string next = fmt::format("{}.{}",
+                                       newest_ >= listed   ? "5000"
+                                       : chaos_.is_flatcar ? "4600"
+                                                           : "41.30",
+                                       100 + ++releases_);
   const auto tell = [&](const char* what) { say(node.name + " " + what); };
   switch (event) {
     case UpdateEvent::kBadRelease:
@@ -317,7 +321,7 @@ void UpdateWorld::happen(UpdateEvent event) {
       return pin(pinned_since_ ? "" : "1.0.0");
     case UpdateEvent::kPowerCut:
       // Nothing protects the seconds between Flatcar's installation and the agent's next look.
-      if (node.flatcar != nullptr && node.flatcar->installed_at && now() - *node.flatcar->installed_at < 40s) return;
+      if (node.has_just_installed(now())) return;
       tell("loses its power");
       return cut_power(node);
     case UpdateEvent::kAgentRestart:
