@@ -191,7 +191,7 @@ Task<void> UpdateWorld::live() {
     happen(chaos_.events[static_cast<size_t>(draw_below(static_cast<int>(chaos_.events.size())))]);
   }
   say("all is calm");
-  pin("");
+  if (pinned_since_) pin("");
   happen(UpdateEvent::kGoodRelease);
   const auto is_behind = [&](const auto& each) { return each->system->running != newest_; };
   const Duration end = now() + 24h;
