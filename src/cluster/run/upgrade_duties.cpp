@@ -1,6 +1,7 @@
 #include "cluster/run/upgrade_duties.h"
 
 #include <algorithm>
+#include <array>
 #include "cluster/directory/values_file.h"
 #include "stacks/state_places.h"
 
@@ -12,6 +13,13 @@ namespace {
 bool mentions(const PlatformText& files, const std::string& folder, const std::string& word) {
   return std::ranges::any_of(files, [&](const auto& each) {
     return each.first.starts_with(folder) && each.second.find(word) != std::string::npos;
+  });
+}
+
+bool has_docker_settings(FileSystem& files) {
+  return std::ranges::any_of(std::array{"etcd", "worker", "admiral"}, [&](const std::string& role) {
+    return files.exists("nodes/" + role + "/files/etc/docker/daemon.json") ||
+           files.exists("nodes/" + role + "/units/docker.service.d");
   });
 }
 
@@ -43,6 +51,9 @@ std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& b
       {is_before_0_3 && has_containers,
        "Compose's name: now names a new application, and a service with build: and a local image is built. The next "
        "deploy restarts a service with a container_name. Run \"terrace apps deploy -dry-run\" for each project."},
+      {!mentions(before, "modules/node-config/", "docker_defaults") && has_docker_settings(files),
+       "A role's daemon.json now adds to those of common and of the platform. To drop a key, set it to null. Roll the "
+       "nodes before you change a drop-in of Docker: older agents restart it on all workers at once."},
       {is_0_1, "Upgrade all operators: 0.1.0 ignores the lock that allows one change at a time."},
       {is_0_1 && has_containers,
        "After the roll, deploy each application with a volume again. \"terrace apps secret set\" now waits for its "
