@@ -76,9 +76,11 @@ void check_settings(const PlannedConfiguration& planned, const Entries& entries,
                         problems);
   check_requirements(final_settings(files, planned.role, docker, problems), uploaded_settings(planned), problems);
   for (const auto& [path, entry] : entries) {
-    if (path.starts_with("/etc/terrace/hooks.d/") && node::restarts_docker(entry.text.value_or("")))
-      Problems(problems, "", "A hook may stop the containers of all nodes at once")
-          .warning({path}, "The hook restarts Docker, and all nodes run it in the same minute. Remove that command.");
+    const bool has_timer = path.ends_with(".service") && entries.contains(path.substr(0, path.rfind('.')) + ".timer");
+    if ((has_timer || path.starts_with("/etc/terrace/hooks.d/")) && node::restarts_docker(entry.text.value_or("")))
+      Problems(problems, "",
+               fmt::format("A {} may stop the containers of all nodes at once", has_timer ? "timer" : "hook"))
+          .warning({path}, "The file restarts Docker, and all nodes run it in the same minute. Remove that command.");
   }
 }
 

@@ -12,7 +12,8 @@ namespace terrace::cluster::node_config {
 // A value, and where it was set.
 struct Given {
   std::string value;
-  Place place = {};  // empty if the system sets it
+  Place place = {};        // empty if the system sets it
+  bool is_quoted = false;  // in TOML
 };
 using GivenValues = std::map<std::string, Given>;  // by name
 

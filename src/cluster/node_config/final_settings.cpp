@@ -21,6 +21,8 @@ namespace {
 constexpr const char* kUpdateConf = "/etc/flatcar/update.conf";
 constexpr const char* kZincatiFolder = "/etc/zincati/config.d/";
 constexpr const char* kStrategyOfSystem = "30-updates-strategy.toml";
+constexpr const char* kUnquotedKeysOfZincati =
+    "updates.enabled updates.allow_downgrade identity.rollout_wariness agent.timing.steady_interval_secs";
 constexpr const char* kVolumesMount = "var-lib-docker-volumes.mount";
 constexpr const char* kDataTarget = "terrace-data.target";
 
@@ -97,6 +99,18 @@ class SettingsReader {
     return {file->text.empty() ? "masked" : file->is_enabled ? "enabled" : "disabled", {file->path}};
   }
 
+  Given sockets_of_docker() {
+    const Given state = state_of("docker.socket");
+    // A masked unit has its own fault.
+    Given sockets = is_one_of(state.value, "missing masked") ? Given{"/run/docker.sock"} : Given{"", state.place};
+    for (const Setting& setting : loaded_unit("docker.socket", files_).settings) {
+      if (setting.key != "ListenStream") continue;
+      if (setting.value.empty()) sockets.value.clear();
+      append_word(sockets, setting.value, setting.place);
+    }
+    return sockets;
+  }
+
   void read_docker(const DockerStart& start) {
     // Docker's own check reports such a file.
     if (!trim(start.settings.text).empty() && !checked_json(start.settings.text).is_object()) return;
@@ -109,7 +123,13 @@ class SettingsReader {
     if (start.variables.contains("DOCKER_DRIVER"))
       docker.values["storage-driver"] = start.variables.at("DOCKER_DRIVER");
     const std::string driver = docker.values["log-driver"].value;
-    note("json-file", driver.empty() || driver == "json-file");
+    note("json-file", driver.empty());
+    note(driver.c_str(), is_one_of(driver, "json-file local gelf awslogs splunk"));
+    const std::string compress = docker.values["log-opts.compress"].value;
+    note("compressed-logs", compress.empty() ? driver == "local" : switch_value(compress) == "true");
+    const std::string hosts = docker.values["hosts"].value;
+    note("only-fd", hosts.find("fd://") != std::string::npos && hosts.find("unix://") == std::string::npos);
+    docker.values["ListenStream"] = sockets_of_docker();
     note("remote-logs", !driver.empty() && !is_one_of(driver, "json-file local journald"));
   }
 
@@ -199,6 +219,10 @@ class SettingsReader {
         problems_.error({file->path, line},
                         "The line is not valid TOML, so Zincati does not start. Look for a string without quotes, or a "
                         "name that is defined twice.");
+    }
+    for (const auto& [key, given] : zincati.values) {
+      if (given.is_quoted && is_one_of(key, kUnquotedKeysOfZincati))
+        problems_.error(given.place, key + " is a string, so Zincati does not start. Remove the quotes.");
     }
     note("updates", zincati.values["updates.enabled"].value != "false");
   }

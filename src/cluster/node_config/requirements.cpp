@@ -24,11 +24,14 @@ struct Requirement {
 
 constexpr const char* kRemove = "Remove the setting.";
 constexpr const char* kRestore = "Restore the platform's unit, and put your changes into a drop-in.";
+constexpr const char* kNoLogs = "The log driver would fail, and no container would start.";
+constexpr const char* kMoreLogFiles = R"(Set it to "2" or more, or set "compress" to "false".)";
+constexpr const char* kAddLogOption = "Add it to \"log-opts\".";
 constexpr const char* kDiskMounts = "var-lib-docker.mount var-lib-etcd.mount opt-data.mount var-opt-data.mount";
 
-// The traits: "swarm", "no-flannel" and "pinned" follow the cluster's values. "json-file" and "remote-logs" are kinds
-// of log drivers. "updates" is a Zincati that is on. Earlier platforms lack "recent" and "volumes", and so these
-// settings.
+// The traits: "swarm", "no-flannel" and "pinned" follow the cluster's values. The log driver's name is one, and
+// "remote-logs" and "compressed-logs" describe it. "only-fd" is a Docker that has only the sockets of docker.socket.
+// "updates" is a Zincati that is on. Earlier platforms lack "recent" and "volumes", and so these settings.
 constexpr std::array kRequirements = {
     // Docker
     Requirement{"dockerd", "data-root", "|/var/lib/docker/*", "",
@@ -46,6 +49,14 @@ constexpr std::array kRequirements = {
     Requirement{"dockerd", "log-opts.max-size", "!|-1", "recent json-file",
                 "The logs of containers could fill Docker's disk.",
                 R"(Add "log-opts": {"max-size": "10m", "max-file": "3"}.)"},
+    Requirement{"dockerd", "log-opts.max-size", "!0+([.]0+)? ?[A-Za-z]*", "json-file", kNoLogs,
+                "Write a size above 0."},
+    Requirement{"dockerd", "log-opts.max-file", "!|1", "json-file compressed-logs", kNoLogs, kMoreLogFiles},
+    Requirement{"dockerd", "log-opts.max-file", "!1", "local compressed-logs", kNoLogs, kMoreLogFiles},
+    Requirement{"dockerd", "log-opts.gelf-address", ".+", "gelf", kNoLogs, kAddLogOption},
+    Requirement{"dockerd", "log-opts.awslogs-group", ".+", "awslogs", kNoLogs, kAddLogOption},
+    Requirement{"dockerd", "log-opts.splunk-url", ".+", "splunk", kNoLogs, kAddLogOption},
+    Requirement{"dockerd", "log-opts.splunk-token", ".+", "splunk", kNoLogs, kAddLogOption},
     Requirement{"dockerd", "iptables", "!false", "", "Containers would reach nothing outside.", kRemove},
     Requirement{"dockerd", "ip-masq", "!false", "no-flannel", "Containers would reach nothing outside.", kRemove},
     Requirement{"dockerd", "ip-forward", "!false", "",
@@ -60,6 +71,8 @@ constexpr std::array kRequirements = {
     Requirement{"dockerd", "rootless", "!true", "", "The system starts Docker as root.", kRemove},
     Requirement{"dockerd", "hosts", "|(.* )?(fd://|unix://(/(var/)?run/docker[.]sock)?)( .*)?", "",
                 "The agent would not reach Docker.", "Add fd:// as a host."},
+    Requirement{"dockerd", "ListenStream", "(.* )?((/var)?/run|%t)/docker[.]sock( .*)?", "only-fd",
+                "The agent would not reach Docker.", "Add ListenStream=/run/docker.sock to docker.socket."},
     Requirement{"docker.service docker.socket containerd.service", "state", "!masked", "", "No container would run.",
                 "Remove the empty file or the link."},
     // The updaters

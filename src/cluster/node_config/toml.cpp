@@ -64,8 +64,9 @@ class TomlReader {
       return read_items(R"(\])", [&] { return read_value(name + "." + std::to_string(rest_.size()), depth + 1); });
     if (take(R"(\{)")) return read_items(R"(\})", [&] { return read_pair(name, depth + 1); });
     Given& given = values_[name] = {"", {file_.path, line()}};
-    return take(R"re((?s)"""\n?(.*?)""")re", &given.value) || take(R"((?s)'''\n?(.*?)''')", &given.value) ||
-           take_string(&given.value) || take(R"((true|false|[+-]?(?:inf|nan|\d[\w.:+-]*)))", &given.value);
+    given.is_quoted = take(R"re((?s)"""\n?(.*?)""")re", &given.value) || take(R"((?s)'''\n?(.*?)''')", &given.value) ||
+                      take_string(&given.value);
+    return given.is_quoted || take(R"((true|false|[+-]?(?:inf|nan|\d[\w.:+-]*)))", &given.value);
   }
 
   bool read_items(const char* end, const auto& read_item) {

@@ -96,6 +96,8 @@ Status<> resume_updates(Directory& directory, Duration timeout) {
     return refuse("Updates have stopped again",
                   report.failed.front().instance + " has failed meanwhile. Run \"terrace updates status\".");
   std::string text = "Updates are resumed.";
+  if (before.updates && before.updates->hold)
+    text += " Nodes take the newest release. Until another is published, that is the one that was held.";
   if (!dismissed.empty()) text += " These nodes no longer count as failed: " + some_of(dismissed);
   nlohmann::ordered_json event{{"held", false}, {"dismissed", dismissed}};
   if (!skipped.empty()) {

@@ -186,6 +186,7 @@ class Checks(Case):
         warnings = {
             "worker/etc/motd": "a\n",
             "worker/files/etc/terrace/hooks.d/a": "#!/bin/sh\nsystemctl restart docker\n",
+            "worker/units/daily.service": "[Service]\nExecStart=/usr/bin/systemctl restart docker\n",
             "worker/files/etc/app.old": "a\n",
             "worker/units/empty.service": "",
             "worker/units/a.service:3": SERVICE + "Restrat=always\n",
@@ -193,6 +194,7 @@ class Checks(Case):
             "worker/files/etc/systemd/system/docker.service.d/limits": "[Service]\n",
         }
         put(self.cluster.directory, {place.split(":")[0]: text for place, text in warnings.items()})
+        put(self.cluster.directory, {"worker/units/daily.timer": "[Timer]\nOnCalendar=daily\n"})
         put(self.cluster.directory, {"workers/files/etc/motd": "a\n", "worker/files/etc/motd~": "a\n"})
         (self.cluster.directory / "nodes/worker/units/masked.service").symlink_to("/dev/null")
         places = [*warnings, "workers", "worker/units/masked.service"]
