@@ -13,7 +13,7 @@ namespace terrace::test {
 
 namespace {
 
-using Clock = std::chrono::steady_clock;
+using SteadyClock = std::chrono::steady_clock;
 
 constexpr int kTexts = 1500;  // if no duration is set
 constexpr rlim_t kMemory = 512 << 20;
@@ -125,10 +125,10 @@ class MemoryLimit {
 };
 
 std::string problem_with(const std::string& text, const FuzzTarget& read) {
-  const auto start = Clock::now();
+  const auto start = SteadyClock::now();
   try {
     const std::string problem = read(text);
-    return Clock::now() - start > std::chrono::seconds(10) ? "takes more than ten seconds" : problem;
+    return SteadyClock::now() - start > std::chrono::seconds(10) ? "takes more than ten seconds" : problem;
   } catch (const std::exception& error) {
     return fmt::format("throws {}", error.what());
   }
@@ -141,8 +141,8 @@ std::string fuzz(const std::vector<std::string>& good, const FuzzTarget& read) {
   const MemoryLimit limit;
   Texts texts(good);
   const double seconds = setting("TERRACE_FUZZ_SECONDS", 0);
-  const auto end = Clock::now() + std::chrono::duration<double>(seconds);
-  for (int count = 0; seconds > 0 ? Clock::now() < end : count < kTexts; ++count) {
+  const auto end = SteadyClock::now() + std::chrono::duration<double>(seconds);
+  for (int count = 0; seconds > 0 ? SteadyClock::now() < end : count < kTexts; ++count) {
     const std::string text = texts.next();
     if (const std::string problem = problem_with(text, read); !problem.empty())
       return fmt::format("text {} {}\nThe text: {}", count, problem.substr(0, 4000), text.substr(0, 4000));
