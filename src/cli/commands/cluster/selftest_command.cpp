@@ -99,7 +99,7 @@ class Selftest {
       values.allowed_account_ids = parent_.values().allowed_account_ids;
       std::vector<std::string> missing = SelftestChecks::stacks();
       std::erase_if(missing, [this](const std::string& stack) { return parent_.has_stack(stack); });
-      if (!missing.empty())
+      if (!missing.empty() && !options_.json)
         parent_.reporter.caution(fmt::format(
             "The self-test also creates stacks that this directory lacks: {}. The operator's policy does not cover "
             "them, so run it as an administrator.",
