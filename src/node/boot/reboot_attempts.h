@@ -1,4 +1,4 @@
-// Counts a node's attempts to reboot, in a file that outlasts the agent and the boot. Deleting the file starts anew.
+// Counts a node's attempts to reboot, in a file that outlasts the agent and the boot. Deleting the file resets them.
 #pragma once
 
 #include <cstdint>
