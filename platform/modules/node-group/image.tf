@@ -41,19 +41,13 @@ data "aws_ami_ids" "published" {
 
   owners = [local.image.owner]
 
-  filter {
-    name   = "name"
-    values = [local.image.name]
-  }
+  dynamic "filter" {
+    for_each = local.image_filters
 
-  filter {
-    name   = "architecture"
-    values = [local.architecture]
-  }
-
-  filter {
-    name   = "virtualization-type"
-    values = ["hvm"]
+    content {
+      name   = filter.key
+      values = [filter.value]
+    }
   }
 
   lifecycle {
@@ -65,6 +59,8 @@ data "aws_ami_ids" "published" {
 }
 
 locals {
+  image_filters = { name = local.image.name, architecture = local.architecture, virtualization-type = "hvm" }
+
   # "terrace doctor" says what is wrong with them.
   bad_releases = {
     flatcar       = ["4757.2.0", "4757.2.1", "4757.2.2", "4757.2.3"]
@@ -79,19 +75,13 @@ data "aws_ami_ids" "bad" {
   owners     = [local.image.owner]
   name_regex = "-(${replace(join("|", local.bad_releases), ".", "[.]")})-"
 
-  filter {
-    name   = "name"
-    values = [local.image.name]
-  }
+  dynamic "filter" {
+    for_each = local.image_filters
 
-  filter {
-    name   = "architecture"
-    values = [local.architecture]
-  }
-
-  filter {
-    name   = "virtualization-type"
-    values = ["hvm"]
+    content {
+      name   = filter.key
+      values = [filter.value]
+    }
   }
 }
 
