@@ -23,6 +23,7 @@
 #include "cli/run/variable_questions.h"
 #include "cli/views/plan_page.h"
 #include "cli/views/run_view.h"
+#include "cluster/node_config/check.h"
 #include "cluster/run/cluster_plan.h"
 #include "lang/function.h"
 #include "plan/configured.h"
@@ -200,6 +201,7 @@ class RootRun {
       // What a failed object would have given is unknown; errors that say only this are left out.
       Diagnostics causes = plan::without_unknown_counts(diagnostics);
       if (causes.has_errors()) diagnostics = std::move(causes);
+      cluster::node_config::advise_on_templates(diagnostics);
       plan = &operation_->run().plan();
       view_->planned(*plan, registry_, diagnostics.has_errors());
     }

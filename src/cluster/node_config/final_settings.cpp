@@ -215,10 +215,7 @@ class SettingsReader {
     for (const std::string& name : names) {
       const std::optional<NodeFile> file = files_.read(kZincatiFolder + name);
       if (!file && name == kStrategyOfSystem) zincati.values["updates.strategy"] = {"immediate"};
-      if (const size_t line = file ? read_toml(*file, zincati.values) : 0; line != 0)
-        problems_.error({file->path, line},
-                        "The line is not valid TOML, so Zincati does not start. Look for a string without quotes, or a "
-                        "name that is defined twice.");
+      if (file) read_toml(*file, zincati.values, problems_);
     }
     for (const auto& [key, given] : zincati.values) {
       if (given.is_quoted && is_one_of(key, kUnquotedKeysOfZincati))

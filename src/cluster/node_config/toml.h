@@ -1,14 +1,12 @@
-// Reads the keys of a TOML file, such as Zincati's.
+// Reads the keys of Zincati's TOML files.
 #pragma once
-
-#include <cstddef>
 
 #include "cluster/node_config/environment.h"
 
 namespace terrace::cluster::node_config {
 
-// Adds the values by their dotted names, such as "updates.strategy". A string keeps its escapes.
-// Returns the number of the first line that is invalid, or 0.
-size_t read_toml(const NodeFile& file, GivenValues& values);
+// Adds the strings, booleans and numbers by their dotted names, such as "updates.strategy". Leaves out arrays.
+// Reports an invalid file to `problems`.
+void read_toml(const NodeFile& file, GivenValues& values, Problems& problems);
 
 }  // namespace terrace::cluster::node_config

@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kUpdaterTimeout = std::chrono::minutes(2);  // rpm-ostree prunes its repository
 
-// Runs the commands in turn, until one fails. Their arguments are separated by spaces.
+// Runs the commands in order, until one fails. Their arguments are separated by spaces.
 Task<Status<>> run_commands(Processes& processes, std::vector<std::string> commands) {
   for (const std::string& command : commands) {
     std::vector<std::string> words = split(command, ' ');

@@ -181,6 +181,7 @@ class Checks(Case):
         for text in "${NAME}", "${NAME:-a}":
             put(self.cluster.directory, {"worker/units/a.service": f"[Service]\nExecStart=/usr/bin/echo {text}\n"})
             self.assertIn("$${NAME}", self.terrace("plan", "-only", "worker", expect=1))
+        self.assertIn("$${NAME}", self.apply_in_folder(expect=1))
 
     def test_what_is_left_out_or_ignored_gets_a_warning(self) -> None:
         warnings = {
