@@ -11,11 +11,13 @@
 
 #include "aws/provider/values.h"
 #include "aws/timestamp.h"
+#include "aws/young_objects.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/shell.h"
 #include "cluster/account/alarms.h"
 #include "cluster/account/doctor_capacity.h"
+#include "cluster/account/doctor_names.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/data_requests.h"
 #include "cluster/directory/wanted_stacks.h"
@@ -603,68 +605,11 @@ class Examination {
 
   // Checks that the names that the stacks will use are free.
   Task<void> names() {
-    struct Name {
-      const char* stack;
-      const char* service;
-      const char* operation;
-      Json params;
-      std::string text;
-      const char* list;  // a list in the response that is empty if the name is free
-    };
-    const std::string& cluster = values_.name;
-    std::vector<Name> names;
-    for (const auto& [stack, purpose] :
-         {std::pair("s3", "cloudinit"), std::pair("s3", "config"), std::pair("s3", "jenkins"),
-          std::pair("s3", "dockerhub"), std::pair("s3", "logs"), std::pair("cloudtrail", "cloudtrail"),
-          std::pair("backups", "backups")}) {
-      const std::string bucket = values_.bucket(backend_.account_id, purpose);
-      names.push_back({stack, "s3", "HeadBucket", {{"Bucket", bucket}}, "bucket " + bucket, ""});
-    }
-    for (const char* role : {"etcd", "worker", "admiral"}) {
-      const std::string name = cluster + "-" + role;
-      names.push_back({"iam", "iam", "GetRole", {{"RoleName", name}}, "role " + name, ""});
-      names.push_back({role,
-                       "autoscaling",
-                       "DescribeAutoScalingGroups",
-                       {{"AutoScalingGroupNames", {name}}},
-                       "autoscaling group " + name,
-                       "AutoScalingGroups"});
-    }
-    for (const std::string& engine : rds_engines(values_)) {
-      const std::string name = fmt::format("{}-{}", cluster, engine);
-      names.push_back(
-          {"rds", "rds", "DescribeDBInstances", {{"DBInstanceIdentifier", name}}, "database " + name, "DBInstances"});
-    }
-    names.push_back({"cloudtrail",
-                     "cloudtrail",
-                     "DescribeTrails",
-                     {{"trailNameList", {cluster}}},
-                     "trail " + cluster,
-                     "trailList"});
-    const std::string balancer = cluster + "-https";
-    names.push_back({"https",
-                     "elbv2",
-                     "DescribeLoadBalancers",
-                     {{"Names", {balancer}}},
-                     "load balancer " + balancer,
-                     "LoadBalancers"});
-    for (const ListedEntry& app : listed_entries(values_)) {
-      const std::string role = cluster + "-app-" + app.name;
-      const std::string repository = cluster + "/" + app.name;
-      const std::string bucket = values_.bucket(backend_.account_id, "app-" + app.name);
-      names.push_back({kApplicationsStack, "iam", "GetRole", {{"RoleName", role}}, "role " + role, ""});
-      names.push_back({kApplicationsStack,
-                       "ecr",
-                       "DescribeRepositories",
-                       {{"repositoryNames", {repository}}},
-                       "repository " + repository,
-                       "repositories"});
-      if (app.has_bucket)
-        names.push_back({kApplicationsStack, "s3", "HeadBucket", {{"Bucket", bucket}}, "bucket " + bucket, ""});
-    }
-    std::vector<std::string> taken;
+    std::vector<std::string> taken, unknown;
     std::size_t checked = 0;
-    for (Name& name : names) {
+    std::optional<aws::ApiError> failure;
+    std::vector<WantedName> names = wanted_names(values_, backend_.account_id);
+    for (WantedName& name : names) {
       if (!stacks_.contains(name.stack) || created_.contains(name.stack)) continue;
       ++checked;
       const bool is_bucket = std::string_view(name.service) == "s3";
@@ -672,14 +617,25 @@ class Examination {
       // S3 denies access to a bucket that another account owns.
       const bool is_taken = response ? *name.list == '\0' || !response->value(name.list, Json::array()).empty()
                                      : is_bucket && response.error().status == 403;
-      if (is_taken) taken.push_back(std::move(name.text));
+      if (is_taken) {
+        taken.push_back(std::move(name.text));
+      } else if (!response && !aws::is_not_found(response.error())) {
+        unknown.push_back(std::move(name.text));
+        failure = response.error();
+      }
     }
-    if (checked == 0) co_return;
-    if (taken.empty())
-      co_return found(Finding::Level::kOk, "names", count_text(checked, "name") + " checked, none is taken");
-    found(Finding::Level::kError, "names", fmt::format("names already in use: {}", fmt::join(taken, ", ")),
-          "If these resources belong to this cluster, restore its missing state files. Otherwise choose another "
-          "cluster_name.");
+    if (!taken.empty()) {
+      found(Finding::Level::kError, "names", fmt::format("names already in use: {}", fmt::join(taken, ", ")),
+            "If these resources belong to this cluster, restore its missing state files. Otherwise choose another "
+            "cluster_name.");
+    } else if (failure) {
+      found(Finding::Level::kWarning, "names",
+            fmt::format("Cannot tell whether these names are free: {}. {}", fmt::join(unknown, ", "),
+                        failure->describe()),
+            is_denied(*failure) ? kPolicy : "Run \"terrace doctor\" again.");
+    } else if (checked > 0) {
+      found(Finding::Level::kOk, "names", count_text(checked, "name") + " checked, none is taken");
+    }
   }
 
   aws::Backend& backend_;

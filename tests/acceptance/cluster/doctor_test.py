@@ -47,6 +47,12 @@ class Doctor(unittest.TestCase):
         self.assertEqual([each for each in report["findings"] if each["level"] != "ok" and not each["fix"]], [])
         return {each["name"]: each for each in report["findings"] if each["level"] != "ok"}
 
+    def test_a_name_that_cannot_be_looked_up_is_not_free(self):
+        self.denied = ["GetRole"]
+        found = self.doctor("all")
+        self.assertEqual(found["names"]["level"], "warning")
+        self.assertIn("role harbor-etcd", found["names"]["text"])
+
     def test_an_account_that_is_ready(self):
         before = self.moto.objects()
         self.assertEqual(self.doctor(), {})
