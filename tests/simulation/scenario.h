@@ -1,4 +1,4 @@
-// The parts that both simulations share: virtual time, seeded randomness, the trace, and the check of mutations.
+// The parts that the simulations share: virtual time, seeded randomness, the trace, and the check of mutations.
 #pragma once
 
 #include <cstdio>
@@ -100,6 +100,24 @@ int run_mutations(const Mutations& mutations, uint64_t count, const std::string&
     if (!violation.empty()) std::printf("    %s\n", violation.substr(0, violation.find('\n')).c_str());
   }
   return missed == 0 ? 0 : 1;
+}
+
+struct SeedCounts {
+  uint64_t scenarios;
+  uint64_t per_mutation;
+};
+
+// Handles the command lines "[COUNT [FIRST]]", "-seed N" and "-mutations [COUNT [FILTER]]". Returns the exit code.
+template <typename World, typename Policy, typename Mutations>
+int run_command(std::vector<std::string> words, const Mutations& mutations, SeedCounts defaults,
+                int (*run_scenarios)(uint64_t count, uint64_t first)) {
+  words.resize(3);
+  const auto number = [&](size_t at, uint64_t otherwise) {
+    return words[at].empty() ? otherwise : std::stoull(words[at]);
+  };
+  if (words[0] == "-seed") return World(number(1, 1), Policy{}, true).run().empty() ? 0 : 1;
+  if (words[0] == "-mutations") return run_mutations<World>(mutations, number(1, defaults.per_mutation), words[2]);
+  return run_scenarios(number(0, defaults.scenarios), number(1, 1));
 }
 
 }  // namespace terrace::simulation

@@ -109,13 +109,6 @@ int run_scenarios(uint64_t count, uint64_t first) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::vector<std::string> words(argv + 1, argv + argc);
-  words.resize(3);
-  const auto number = [&](size_t at, uint64_t otherwise) {
-    return words[at].empty() ? otherwise : std::stoull(words[at]);
-  };
-  if (words[0] == "-seed") return RepairWorld(number(1, 1), RepairRules{}, true).run().empty() ? 0 : 1;
-  if (words[0] == "-mutations")
-    return terrace::simulation::run_mutations<RepairWorld>(kMutations, number(1, 300), words[2]);
-  return run_scenarios(number(0, 2000), number(1, 1));
+  return terrace::simulation::run_command<RepairWorld, RepairRules>(
+      {argv + 1, argv + argc}, kMutations, {.scenarios = 2000, .per_mutation = 300}, run_scenarios);
 }

@@ -59,13 +59,6 @@ int run_scenarios(uint64_t count, uint64_t first) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::vector<std::string> words(argv + 1, argv + argc);
-  words.resize(3);
-  const auto number = [&](size_t at, uint64_t otherwise) {
-    return words[at].empty() ? otherwise : std::stoull(words[at]);
-  };
-  if (words[0] == "-seed") return UpdateWorld(number(1, 1), UpdateRules{}, true).run().empty() ? 0 : 1;
-  if (words[0] == "-mutations")
-    return terrace::simulation::run_mutations<UpdateWorld>(kMutations, number(1, 50), words[2]);
-  return run_scenarios(number(0, 200), number(1, 1));
+  return terrace::simulation::run_command<UpdateWorld, UpdateRules>(
+      {argv + 1, argv + argc}, kMutations, {.scenarios = 200, .per_mutation = 50}, run_scenarios);
 }

@@ -56,11 +56,6 @@ int run_lives(uint64_t count, uint64_t first) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const auto number = [&](int index, uint64_t otherwise) {
-    return argc > index ? std::strtoull(argv[index], nullptr, 10) : otherwise;
-  };
-  const std::string mode = argc > 1 ? argv[1] : "";
-  if (mode == "-seed") return Life(number(2, 1), VolumePolicy(), true).run().empty() ? 0 : 1;
-  if (mode == "-mutations") return terrace::simulation::run_mutations<Life>(kMutations, number(2, 300), "");
-  return run_lives(number(1, 20'000), number(2, 1));
+  return terrace::simulation::run_command<Life, VolumePolicy>({argv + 1, argv + argc}, kMutations,
+                                                              {.scenarios = 20'000, .per_mutation = 300}, run_lives);
 }
