@@ -7,6 +7,7 @@
 #include "base/json_fields.h"
 #include "cli/block_header.h"
 #include "cli/error_causes.h"
+#include "cli/shown_diagnostics.h"
 
 namespace terrace::cli {
 
@@ -31,7 +32,7 @@ void Context::show(const Diagnostics& diagnostics, const std::string& directory)
   if (on_diagnostics) return on_diagnostics(diagnostics, directory);
   RenderOptions options = render_options();
   options.directory = directory;
-  Diagnostics arranged = arrange(diagnostics);
+  Diagnostics arranged = arrange(without_secrets(diagnostics, typed));
   for (Diagnostic& diagnostic : arranged.items()) {
     diagnostic.summary = visible(diagnostic.summary);
     diagnostic.detail = visible(diagnostic.detail);

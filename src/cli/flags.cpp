@@ -56,6 +56,11 @@ std::string placed(const std::string& kind, const std::string& value) {
   return !is_path || g_origin.empty() || value.empty() || value == "-" ? value : join_path(g_origin, value);
 }
 
+// The flags of docker compose that have another name here.
+constexpr std::pair<std::string_view, std::string_view> kDockerFlags[] = {
+    {"d", "detach"}, {"f", "follow"},          {"file", "f"},         {"n", "tail"},
+    {"p", "name"},   {"project-name", "name"}, {"y", "auto-approve"}, {"yes", "auto-approve"}};
+
 }  // namespace
 
 std::string without_value(std::string_view argument) {
@@ -168,7 +173,13 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
         wants_help_ = true;
         return Arguments{};
       }
-      return unknown("flag provided but not defined: -" + name);
+      const auto* habit = std::ranges::find_if(kDockerFlags, [&](const auto& each) {
+        return each.first == name && std::ranges::count(flags_, each.second, &Flag::name) > 0;
+      });
+      std::string hint = habit == std::end(kDockerFlags) ? "" : fmt::format(". Did you mean -{}?", habit->second);
+      if (hint.empty() && !names.empty() && usage_.find("COMMAND") != std::string::npos)
+        hint = ". If it is an option of the command to run, write -- before that command.";
+      return unknown("flag provided but not defined: -" + name + hint);
     }
     if (flag->is_boolean) {
       if (!flag->set(value.value_or("true"))) {

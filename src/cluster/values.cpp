@@ -104,7 +104,8 @@ Diagnostics unused_values(FileSystem& files, const stacks::StackGraph& stacks,
   }
   for (const config::VariableOption& option : options) {
     const std::string name = option.text.substr(0, option.text.find('='));
-    if (option.kind == config::VariableOption::Kind::kValue && !declared.contains(name))
+    // Without an equals sign, the whole text may be a secret. The stacks report that option.
+    if (option.kind == config::VariableOption::Kind::kValue && name != option.text && !declared.contains(name))
       diagnostics.error("Value for undeclared variable", explain(name, hcl::did_you_mean(name, names)));
   }
   return diagnostics;

@@ -61,7 +61,7 @@ class Interpolation {
       size_t length = name_length(text);
       Status<std::string> appended;
       if (length > 0) {
-        appended = append_variable(text.substr(0, length), depth);
+        appended = append_bare_variable(std::string(text.substr(0, length)), depth);
       } else if (text.starts_with('{')) {
         const size_t end = closing_brace(text);
         if (end == std::string_view::npos) return Failure{std::string("a closing brace after ${")};
@@ -80,6 +80,15 @@ class Interpolation {
   }
 
  private:
+  // An unset $name in the midst of a word is most often a piece of a password, so its gap does not name it.
+  Status<std::string> append_bare_variable(const std::string& name, int depth) {
+    const bool is_in_word = !result.empty() && std::isgraph(static_cast<unsigned char>(result.back())) != 0;
+    const bool has_lower_case = std::ranges::any_of(name, [](unsigned char c) { return std::islower(c) != 0; });
+    if (!is_in_word || !has_lower_case || lookup_(name) != nullptr) return append_variable(name, depth);
+    result += gap_for("the variable whose name follows a $");
+    return {};
+  }
+
   // Evaluates the expression inside ${...}.
   Status<std::string> append_variable(std::string_view expression, int depth) {
     const std::string name(expression.substr(0, name_length(expression)));

@@ -26,9 +26,16 @@ std::string below(const std::string& place, const std::string& name) {
   return place.empty() ? name : place + "." + name;
 }
 
+// Returns whether people write secrets at this place, rightly or not.
+bool may_hold_secrets(const std::string& place) {
+  static const RE2 kPlace(R"(secrets\.[^.]+|services\..*\.(environment|args|options)|.*\.driver_opts)");
+  return RE2::FullMatch(place, kPlace);
+}
+
 AppProblem missing_variable(const std::string& app, const std::string& place, const std::string& need) {
-  return {fmt::format("{} needs {}", app, need),
-          fmt::format("{} uses it. Variables get their values from the file .env next to the Compose file.", place)};
+  return {fmt::format("{} needs {}", app, need), fmt::format("{} uses it. Variables get their values from the file "
+                                                             ".env next to the Compose file. For a plain $, write $$.",
+                                                             place)};
 }
 
 class Normalizer {
@@ -82,10 +89,11 @@ class Normalizer {
   }
 
   [[noreturn]] void invalid(const std::string& place, const std::string& expected, const Json& value) const {
-    const std::string found = value.is_object()  ? "a mapping"
-                              : value.is_array() ? "a list"
-                              : value.is_null()  ? "no value"
-                                                 : to_utf8(json_text(value).substr(0, kMaxQuotedBytes));
+    const std::string found = value.is_object()         ? "a mapping"
+                              : value.is_array()        ? "a list"
+                              : value.is_null()         ? "no value"
+                              : may_hold_secrets(place) ? "text"
+                                                        : to_utf8(json_text(value).substr(0, kMaxQuotedBytes));
     throw AppProblem{fmt::format("Invalid {}", place.empty() ? "Compose file" : place),
                      fmt::format("It must be {}, but {} has {}.", expected, context_.file, found)};
   }
@@ -102,7 +110,7 @@ class Normalizer {
     }
     if (name.find("\xC2\xA0") != std::string::npos)
       advice = "The key contains a non-breaking space. Replace it with an ordinary space.";
-    throw AppProblem{fmt::format("Unknown key \"{}\"", name),
+    throw AppProblem{fmt::format("Unknown key \"{}\"", name.substr(0, name.find('='))),
                      fmt::format("The key is in {}, {}. {}", context_.file,
                                  place.empty() ? "at its top level" : "under " + place, advice)};
   }

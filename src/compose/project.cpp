@@ -37,6 +37,12 @@ void add_references(const Json& service, const std::string& part, std::set<std::
   }
 }
 
+// People also write a secret's value where the name of its variable belongs.
+bool looks_like_variable(const std::string& name) {
+  static const RE2 kUsual("[A-Z_][A-Z0-9_]*");
+  return RE2::FullMatch(name, kUsual);
+}
+
 class ProjectReader {
  public:
   ProjectReader(const std::string& name, const FileReader& read, const Variables& variables,
@@ -262,7 +268,7 @@ class ProjectReader {
       variables.erase(variable);
       if (value.is_string()) variables[variable] = value.get<std::string>();
       if (value.is_null()) require_variables(project_.name, fmt::format("services.{}.environment", name), variable);
-      if (value.is_null()) unset.push_back(variable);
+      if (value.is_null()) unset.push_back(variable.substr(0, variable.find_first_of(" \t:")));  // a value may follow
     }
     if (!unset.empty())
       project_.remark(fmt::format("{} runs without {}, which .env does not set.", name, joined(unset)));
@@ -348,7 +354,7 @@ class ProjectReader {
       project_.secrets[key].value = value;
     } else if (!variable.empty()) {
       warn(fmt::format("{} uses the value from \"terrace apps secret set\", because .env does not set {}.", subject,
-                       variable));
+                       looks_like_variable(variable) ? variable : "the variable that it names"));
     }
     for (const char* source : {"file", "environment", "value"}) secret.erase(source);
   }

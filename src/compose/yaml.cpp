@@ -49,6 +49,7 @@ class Builder final : public YAML::EventHandler {
 
   Json root;
   YAML::Mark start;
+  std::optional<YAML::Mark> last_quote;  // if the last scalar may be in quotes
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     budget_.spend(kDocumentBytes);
@@ -59,6 +60,7 @@ class Builder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& text) override {
     if (!reads_tags_) return finish(mark, tag, anchor, text, 1);
+    last_quote = tag == "?" ? std::nullopt : std::optional(mark);
     // yaml-cpp writes the escapes \_ and \N as single bytes.
     if (to_utf8(text) != text) reject(mark, "the text is not UTF-8. Write \\u00A0 for \\_, and \\u0085 for \\N");
     const bool is_null = tag == "tag:yaml.org,2002:null" || (tag == "!override" && (text == "null" || text == "~"));
@@ -200,6 +202,23 @@ std::string hidden_cause(const std::string& text) {
   return {};
 }
 
+// yaml-cpp takes the rest of a file as the text of an open quote, if the file ends with a line break.
+bool ends_in_open_quote(const std::string& text) {
+  using namespace std::string_literals;
+  std::istringstream stream(text + (text.starts_with("\xFF\xFE")   ? "\n\0#\0"s
+                                    : text.starts_with("\xFE\xFF") ? "\0\n\0#"s
+                                                                   : "\n#"s));
+  Budget budget;
+  Builder builder(true, budget);
+  try {
+    YAML::Parser parser(stream);
+    while (parser.HandleNextDocument(builder)) continue;
+  } catch (const YAML::Exception& error) {
+    return error.msg == YAML::ErrorMsg::EOF_IN_SCALAR;
+  }
+  return false;
+}
+
 Result<std::vector<Json>, std::string> parse_documents(const std::string& text, bool reads_tags, Budget& budget) {
   if (text.size() > kMaxYamlBytes)
     return Failure{fmt::format("the file has {} bytes, and the limit is {}", text.size(), kMaxYamlBytes)};
@@ -217,13 +236,17 @@ Result<std::vector<Json>, std::string> parse_documents(const std::string& text, 
     std::istringstream stream(plain);
     YAML::Parser parser(stream);
     std::vector<Json> documents;
+    std::optional<YAML::Mark> last_quote;
     for (int previous = -1;;) {
       Builder builder(reads_tags, budget);
-      if (!parser.HandleNextDocument(builder)) return documents;
+      if (!parser.HandleNextDocument(builder)) break;
+      last_quote = builder.last_quote;
       // At a stray comma, yaml-cpp returns empty documents for ever.
       if (std::exchange(previous, builder.start.pos) == builder.start.pos) reject(builder.start, "unexpected text");
       documents.push_back(std::move(builder.root));
     }
+    if (last_quote && ends_in_open_quote(plain)) reject(*last_quote, "the quote is not closed");
+    return documents;
   } catch (const YAML::Exception& error) {
     const std::string cause = hidden_cause(text);
     if (!cause.empty()) return Failure{cause};

@@ -118,10 +118,10 @@ std::string ModuleSource::text() const {
 std::string ModuleSource::shown_package() const {
   std::string shown = with_getter(*this);
   const std::string password = password_of(package);
-  if (!password.empty()) shown.replace(shown.find(":" + password + "@") + 1, password.size(), "redacted");
+  if (!password.empty()) shown.replace(shown.find(":" + password + "@") + 1, password.size(), "...");
   for (const char* parameter : {"?sshkey=", "&sshkey="}) {
     const std::size_t at = shown.find(parameter), from = at + std::string_view(parameter).size();
-    if (at != std::string::npos) shown.replace(from, shown.find('&', from) - from, "redacted");
+    if (at != std::string::npos) shown.replace(from, shown.find('&', from) - from, "...");
   }
   return shown;
 }

@@ -199,7 +199,11 @@ Result<Value, std::string> decode_yaml(const std::string& text) {
     std::size_t size = 0;
     // Positions start after the byte order mark.
     const std::string_view document = std::string_view(text).substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
-    return convert_node(YAML::Load(text), document, 0, size);
+    const YAML::Node root = YAML::Load(text);
+    // yaml-cpp accepts a quote that is not closed, if the last line is blank.
+    std::istringstream commented(text + "\n#");
+    YAML::Parser(commented).HandleNextDocument(ignored);
+    return convert_node(root, document, 0, size);
   } catch (const YAML::DeepRecursion&) {
     return Failure{fmt::format("the document is nested more than {} levels deep", kDeepestNesting)};
   } catch (const YAML::Exception& error) {

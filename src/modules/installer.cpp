@@ -30,8 +30,7 @@ constexpr const char* kChecksumOfDirectory =
     "a checksum can only be given for an archive. Remove the checksum parameter";
 
 std::string without(std::string text, const std::string& secret) {
-  for (std::size_t at = 0; !secret.empty() && (at = text.find(secret, at)) != std::string::npos;)
-    text.replace(at, secret.size(), "redacted");
+  if (!secret.empty()) RE2::GlobalReplace(&text, RE2(RE2::QuoteMeta(secret), RE2::Latin1), "...");
   return text;
 }
 

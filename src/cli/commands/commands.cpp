@@ -12,7 +12,6 @@
 #include "hcl/scanner.h"
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -269,11 +268,7 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
     std::string line(command.name);
     if (command.name == "console" || command.name == "import")
       line += fmt::format(" -var-file=../../{}", cluster::kValuesFile);
-    static const RE2 kAssignment(R"(^((?:--?(?:var|backend-config)=)?[A-Za-z_][\w-]*=)(?s:.*))");
-    for (std::string argument : arguments) {
-      RE2::Replace(&argument, kAssignment, R"(\1...)");  // the value may be a secret
-      line += " " + argument;
-    }
+    for (const std::string& argument : arguments) line += " " + argument;
     return context.refuse("This command works on one stack",
                           fmt::format("Choose the stack with -chdir. For example:\n\n  terrace -chdir=stacks/{} "
                                       "{}\n\nThe stacks are: {}.",
@@ -302,6 +297,7 @@ bool may_open_state(Context& context, const Command& command, const Arguments& a
 }
 
 int run_command(Context& context, const Command& command, const Arguments& arguments) {
+  context.typed = arguments;
   if (!enter_cluster(context, command, arguments) || !may_open_state(context, command, arguments)) return 1;
   const bool is_for_programs = std::any_of(arguments.begin(), arguments.end(), [](std::string_view argument) {
     if (argument.starts_with("--")) argument.remove_prefix(1);
@@ -321,8 +317,9 @@ int run_command(Context& context, const Command& command, const Arguments& argum
 
 // The commands of docker compose that "terrace apps" has under another name.
 constexpr std::pair<std::string_view, std::string_view> kComposeCommands[] = {
-    {"up", "deploy"},    {"down", "remove"}, {"rm", "remove"}, {"ps", "status"},
-    {"config", "check"}, {"ls", "list"},     {"cp", "copy"},   {"stats", "top"}};
+    {"up", "deploy"},    {"down", "remove"}, {"rm", "remove"},   {"ps", "status"},      {"config", "check"},
+    {"ls", "list"},      {"cp", "copy"},     {"stats", "top"},   {"start", "deploy"},   {"stop", "scale"},
+    {"build", "deploy"}, {"pull", "deploy"}, {"push", "deploy"}, {"compose", "deploy"}, {"secrets", "secret"}};
 
 int unknown_command(const Context& context, std::string_view name) {
   std::vector<std::string_view> names;
@@ -331,6 +328,9 @@ int unknown_command(const Context& context, std::string_view name) {
   const auto parent = std::ranges::find_if(
       commands(), [&](const Command& command) { return subcommands_of(context, command).contains(std::string(name)); });
   if (parent != commands().end()) meant = fmt::format("{} {}", parent->name, name);
+  for (const auto& [composes, ours] : kComposeCommands) {
+    if (composes == name) meant = fmt::format("apps {}", ours);
+  }
   context.terminal.print_error(
       fmt::format("terrace has no command named \"{}\".{}\n\n"
                   "To see all of terrace's top-level commands, run:\n  terrace -help\n\n",

@@ -14,6 +14,7 @@
 #include "cli/run/cluster_directory.h"
 #include "cli/run/providers/providers.h"
 #include "cli/run/run_flags.h"
+#include "cli/shown_diagnostics.h"
 #include "cluster/value_checks.h"
 #include "cluster/values.h"
 #include "diag/render.h"
@@ -135,7 +136,8 @@ class Validation {
   }
 
   void add(const Diagnostics& diagnostics, const std::string& directory) {
-    for (const Diagnostic& diagnostic : diagnostics.items()) {
+    const Diagnostics shown = without_secrets(diagnostics, context_.typed);
+    for (const Diagnostic& diagnostic : shown.items()) {
       (diagnostic.severity == Severity::kError ? errors_ : warnings_) += 1;
       Json one = diagnostic_json(diagnostic, block_header);
       if (!directory.empty() && one.contains("range"))

@@ -3,6 +3,7 @@
 
 #include "base/age.h"
 #include "cli/block_header.h"
+#include "cli/shown_diagnostics.h"
 #include "cli/views/apply_text.h"
 #include "cli/views/run_view.h"
 #include "json_format/json_values.h"
@@ -113,7 +114,7 @@ class JsonView final : public RunView, plan::PlanObserver, apply::Observer {
   apply::Observer& apply_observer() override { return *this; }
 
   void diagnostics(const Diagnostics& diagnostics) override {
-    Diagnostics arranged = arrange(diagnostics);
+    Diagnostics arranged = arrange(without_secrets(diagnostics, context_.typed));
     for (const Diagnostic& one : arranged.items()) {
       bool error = one.severity == Severity::kError;
       line(error ? "error" : "warn", fmt::format("{}: {}", error ? "Error" : "Warning", one.summary), "diagnostic",

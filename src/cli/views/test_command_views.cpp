@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/block_header.h"
+#include "cli/shown_diagnostics.h"
 #include "cli/views/plan_text.h"
 #include "cli/views/plan_view.h"
 #include "cli/views/run_view.h"
@@ -181,7 +182,7 @@ class JsonLines final : public TestView {
   }
   // Prints diagnostics. `where` holds the fields that identify the run.
   void show(const Json& where, const Diagnostics& diagnostics) {
-    const Diagnostics arranged = arrange(diagnostics);
+    const Diagnostics arranged = arrange(without_secrets(diagnostics, context_.typed));
     for (const Diagnostic& one : arranged.items()) {
       const bool is_error = one.severity == Severity::kError;
       Json more = where.is_null() ? Json::object() : where;

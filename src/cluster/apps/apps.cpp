@@ -18,6 +18,11 @@ namespace terrace::cluster {
 
 namespace {
 
+Failure<Error> no_cluster(const Cluster& cluster, const char* advice) {
+  return refuse(fmt::format("The account {} has no cluster {}", cluster.aws().account_id, cluster.values.name),
+                fmt::format("The bucket {} does not exist. {}", cluster.bucket_name, advice));
+}
+
 // Returns the region of the cluster's bucket. It is empty if S3 does not name it.
 Result<std::string, aws::ApiError> bucket_region(const Cluster& cluster) {
   const nlohmann::json params{{"Bucket", cluster.bucket_name}};
@@ -123,9 +128,7 @@ Status<> Apps::check_bucket() const {
                   fmt::format("Set AWS_REGION to {}.", region));
   }
   const char* advice = "Check the name after -cluster, and which credentials are used.";
-  if (found.error().status == 404)
-    return refuse(fmt::format("The account {} has no cluster {}", cluster.aws().account_id, values.name),
-                  fmt::format("The bucket {} does not exist. {}", cluster.bucket_name, advice));
+  if (found.error().status == 404) return no_cluster(cluster, advice);
   if (found.error().status == 403)
     return refuse(fmt::format("These credentials have no access to the cluster {}", values.name),
                   fmt::format("{} may not use the bucket {}. {}", text_at(cluster.aws().caller_identity, "Arn"),
@@ -148,13 +151,20 @@ std::string Apps::limits_of_caller() const {
 }
 
 Failure<Error> Apps::failed(const std::string& action, const Error& error) const {
+  if (error.code == Error::kNotFound) {
+    const Result<std::string, aws::ApiError> own = bucket_region(cluster);
+    if (!own.ok() && own.error().status == 404)
+      return no_cluster(cluster, "Unless these are the wrong credentials, create the cluster with \"terrace up\".");
+  }
   const std::string limits = error.code == Error::kDenied ? limits_of_caller() : "";
   if (limits.empty()) return {action_failed(action, error)};
   return fail_with(Error::kDenied, action + " is not allowed", limits + "\n\n" + error.message);
 }
 
 Failure<Error> Apps::failed(const std::string& action, const aws::ApiError& error) const {
-  if (aws::code_of(error) == Error::kDenied && !limits_of_caller().empty()) return failed(action, advised(error));
+  const Error::Code code = aws::code_of(error);
+  if (code == Error::kNotFound || (code == Error::kDenied && !limits_of_caller().empty()))
+    return failed(action, advised(error));
   return {request_failed(action, error)};
 }
 

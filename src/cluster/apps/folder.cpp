@@ -24,7 +24,7 @@ Status<AppProblem> check_assignment(const std::string& assignment) {
     return Failure{AppProblem{"The -set option has no value", "Write -set NAME=VALUE, such as -set TAG=v2."}};
   const std::string name = assignment.substr(0, equals);
   if (!RE2::FullMatch(name, kVariableName))
-    return Failure{AppProblem{fmt::format("Invalid variable name \"{}\"", to_utf8(name)),
+    return Failure{AppProblem{"Invalid variable name after -set",
                               "A name has letters, digits and underscores, and does not begin with a digit."}};
   if (name.starts_with("TERRACE_") || name == "COMPOSE_PROJECT_NAME")
     return Failure{AppProblem{fmt::format("-set can't set {}", name),

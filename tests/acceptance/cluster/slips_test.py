@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import shlex
 import unittest
 
 import cluster
@@ -20,7 +21,7 @@ class Slips(unittest.TestCase):
         cls.made = cls.enterClassContext(contextlib.closing(cluster.Cluster(moto.endpoint, stacks=cluster.ALL)))
 
     def error(self, line: str, code: int = 1) -> str:
-        output = " ".join(self.made.terrace(*line.split(), expect=code).split())
+        output = " ".join(self.made.terrace(*shlex.split(line), expect=code).split())
         self.assertNotIn(SECRET, output)
         return output
 
@@ -46,6 +47,11 @@ class Slips(unittest.TestCase):
             with self.subTest(line):
                 self.assertIn(ADVICE, self.error(f"apps {line}"))
 
+    def test_a_login_whose_words_are_in_one_pair_of_quotes(self) -> None:
+        output = self.made.terrace("apps", "login", f"example.com ada {SECRET}", "ada", expect=1)
+        self.assertIn("Invalid host", output)
+        self.assertNotIn(SECRET, output)
+
     def test_an_assignment_in_the_wrong_place(self) -> None:
         for line, code in (
             (f"KEY={SECRET}", 1),
@@ -53,6 +59,8 @@ class Slips(unittest.TestCase):
             (f"plan ---var=a={SECRET}", 1),
             (f"plan -var a {SECRET}", 1),
             (f"plan -var {SECRET}", 1),
+            (f"validate -var db_password:{SECRET}", 1),
+            (f"apps check apps -set PW:{SECRET}==", 1),
             (f"console -var a={SECRET} -var=b={SECRET}", 1),
             (f"apps check -set KEY {SECRET}", 1),
             (f"apps check . -set KEY {SECRET}", 1),
@@ -75,12 +83,45 @@ class Slips(unittest.TestCase):
             ("deploy", 1, "apps deploy"),
             ("logs shop", 1, "apps logs"),
             ("top", 1, "apps top"),
+            ("rm", 1, "apps remove"),
+            ("ls", 1, "apps list"),
+            ("apps stop", 127, "scale"),
             ("snapshots", 1, "etcd snapshots"),
             ("apps up", 127, "deploy"),
             ("apps ps", 127, "status"),
         ):
             with self.subTest(line):
                 self.assertIn(f'Did you mean "{meant}"?', self.error(line, code))
+
+    def test_a_flag_of_compose(self) -> None:
+        for line, meant in (
+            ("apps deploy -d", "-detach?"),
+            ("apps logs -f shop", "-follow?"),
+            ("apps check --file a.yaml", "-f?"),
+            ("apps run shop web ls -l", "write --"),
+        ):
+            with self.subTest(line):
+                self.assertIn(meant, self.error(line))
+
+    def test_a_secret_in_place_of_a_path_or_name(self) -> None:
+        urls = [f"postgres://{user}:{SECRET}@db.example.com/shop" for user in ("ada", "ada@example.com")]
+        urls += [f"postgres://db/shop?password={SECRET}", f"'postgres://ada:a {SECRET}@db/shop'"]
+        for text in *urls, f"PW={SECRET}", f"db_password={SECRET}", f"spring.datasource.password={SECRET}":
+            for line in "apps check {}", "apps check -env-file {} apps", "apps import shop {}", "apps scale shop {}":
+                with self.subTest(line.format(text)):
+                    self.error(line.format(text))
+
+    def test_a_secret_in_an_error_as_json(self) -> None:
+        for text in f"postgres://ada:{SECRET}@db.example.com/shop", f"password={SECRET}":
+            for line in "-chdir=stacks/vpc plan -json -var-file={}", "validate -json -var-file {} vpc":
+                with self.subTest(line.format(text)):
+                    self.error(line.format(text))
+
+    def test_a_command_for_applications_before_the_first_up(self) -> None:
+        with contextlib.closing(world.Moto()) as moto, contextlib.closing(cluster.Cluster(moto.endpoint)) as made:
+            for line in "apps", "apps status shop", "apps deploy apps/registry":
+                with self.subTest(line):
+                    self.assertIn("has no cluster", made.terrace(*line.split(), expect=1))
 
     def test_two_compose_files_as_arguments(self) -> None:
         for command in "check", "deploy":

@@ -74,7 +74,7 @@ TEST(BucketSource, KnowsEachFormOfAddress) {
 
 TEST(ModuleSource, ShowsNoPassword) {
   EXPECT_EQ(parse_module_source("git::https://me:hunter2@host/a.git//b?ref=c")->shown_package(),
-            "git::https://me:redacted@host/a.git?ref=c");
+            "git::https://me:...@host/a.git?ref=c");
   EXPECT_EQ(parse_module_source("git::https://me@host:8443/a.git")->shown_package(), "git::https://me@host:8443/a.git");
 }
 

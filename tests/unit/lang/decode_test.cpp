@@ -29,6 +29,13 @@ TEST(DecodeJson, HasALimitOfDepth) {
   EXPECT_FALSE(decode_json(repeated("{\"a\":", 200000)));
 }
 
+TEST(DecodeYaml, RejectsAnOpenQuote) {
+  for (const char* open : {"a: \"b\nc: 1\n", "a: 'b\n\n  ", "- \"b"}) EXPECT_FALSE(decode_yaml(open)) << open;
+  for (const char* closed : {"a: \"b\n  c\"\n", "a: |\n  'b", "b", "---\n"}) EXPECT_TRUE(decode_yaml(closed)) << closed;
+  EXPECT_FALSE(decode_yaml(""));
+  EXPECT_TRUE(decode_yaml("[").error().starts_with("on line 1,"));
+}
+
 TEST(DecodeYaml, EndsAndStaysSmall) {
   EXPECT_TRUE(decode_yaml("a: 1\n"));
   for (const char* more : {"a: 1\n---\nb: 2\n", "'a' ]", "- a\n]\n"}) EXPECT_FALSE(decode_yaml(more)) << more;

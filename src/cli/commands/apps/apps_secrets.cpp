@@ -161,9 +161,9 @@ int apps_login_command(Context& context, const Arguments& arguments) {
   flags.reads_secret(kPasswordAdvice);
   if (auto code = command.parse(arguments)) return *code;
   const std::string &host = command.rest[0], &user = command.rest[1];
-  if (host.find('@') != std::string::npos || user.find(':') != std::string::npos)
+  if (host.find_first_of("@ \t") != std::string::npos || user.find(':') != std::string::npos)
     return context.fail("Invalid host or user",
-                        std::string("A host has no @, and a user no colon. ") + kPasswordAdvice);
+                        std::string("A host has no @ or space, and a user no colon. ") + kPasswordAdvice);
   return command.run(true, [&](Apps& apps) -> Status<> {
     const std::string password = TRY(read_value(context, fmt::format("Password of {}: ", user)));
     TRY(cluster::add_login(apps, host, user + ":" + password));

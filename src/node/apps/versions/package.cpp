@@ -6,6 +6,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/message_secrets.h"
 #include "base/try.h"
 #include "compose/interpolation.h"
 #include "compose/loader.h"
@@ -15,6 +16,11 @@
 namespace terrace::node {
 
 namespace {
+
+// A message quotes the files, where a line of `environment` may have slipped under another key.
+std::string printable(const std::string& message) {
+  return without_variable_values(without_url_passwords(to_utf8(message)));
+}
 
 AppPackage package_of(const std::string& app, const FileReader& read, const Variables& variables,
                       const compose::ProjectOptions& options) {
@@ -43,9 +49,9 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
   package.composition = std::move(*composition);
   package.secrets = std::move(project.secrets);
   package.sources = std::move(project.sources);
-  package.warnings = std::move(project.warnings);
-  package.harmless = std::move(project.harmless);
-  package.translations = std::move(project.translations);
+  for (const std::string& each : project.warnings) package.warnings.push_back(printable(each));
+  for (const std::string& each : project.harmless) package.harmless.insert(printable(each));
+  for (const std::string& each : project.translations) package.translations.push_back(printable(each));
   package.builds = std::move(project.builds);
   return package;
 }
@@ -78,8 +84,8 @@ Result<AppPackage, AppProblem> package_application(const std::string& app, const
   try {
     return package_of(app, read, variables, options);
   } catch (const AppProblem& problem) {
-    AppProblem readable{to_utf8(problem.summary), to_utf8(problem.detail)};
-    for (const auto& each : problem.more) readable.more.push_back({to_utf8(each.summary), to_utf8(each.detail)});
+    AppProblem readable{printable(problem.summary), printable(problem.detail)};
+    for (const auto& each : problem.more) readable.more.push_back({printable(each.summary), printable(each.detail)});
     return Failure{std::move(readable)};
   } catch (const nlohmann::json::exception& error) {
     return Failure{
