@@ -65,15 +65,15 @@ std::string etcd_text(const Machine& node, const char* key) {
   return text_at((*node.health())["etcd"], key);
 }
 
-// Whether it has nothing left to do before its end: a node of etcd says so when it is no member any more, others when
-// their containers run elsewhere.
+// Whether it has nothing left to do before its end: a node of etcd says so when it has completed its lifecycle hook,
+// others when their containers run elsewhere.
 bool has_left(const Machine& node) {
   const bool has_containers = node.health() && node.health()->contains("containers");
   if (has_containers && node.instance().role != "etcd") return flag_at((*node.health())["containers"], "empty");
   const std::string action = etcd_text(node, "action");
   const bool stopped = (action == "stop" || action == "wait") &&
                        node::reason_in(object_at(*node.health(), "etcd")) == node::Reason::kTerminating;
-  return node.instance().role != "etcd" || !node.health() || action == "release" || stopped;
+  return node.instance().role != "etcd" || !node.health() || stopped;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@ A time is from the fault to the first write that is acknowledged again (for case
 moment when every node is well again and etcd counts just the instances of the group."""
 
 import datetime
+import functools
 import json
 import pathlib
 import re
@@ -404,6 +405,24 @@ class Restoring(lab.LabCase):
 
 
 class HandingOver(lab.LabCase):
+    def test_status_reports_no_lost_quorum_while_the_only_member_is_replaced(self) -> None:
+        one = lab.Lab("-size=1", "-workers=1")
+        self.addCleanup(one.close)
+        codes: set[str] = set()
+
+        def is_gone(name: str) -> bool:
+            has_ended = name not in {node["name"] for node in one.status()["nodes"]}
+            health = json.loads(one.run("exec", "terrace", "status", "-json", "etcd", expect=None))["health"]
+            codes.update(each["code"] for each in health["problems"])
+            return has_ended
+
+        for _ in range(3):
+            one.until_well(1)
+            (name,) = one.nodes()
+            one.run("replace", name)
+            until("the member's instance is gone", functools.partial(is_gone, name), 120)
+        self.assertNotIn("etcd_no_quorum", codes)
+
     def test_the_only_member_outlasts_its_hook_for_a_slow_successor(self) -> None:
         one = lab.Lab("-size=1", "-workers=1")
         self.addCleanup(one.close)

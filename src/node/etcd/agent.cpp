@@ -16,7 +16,8 @@ namespace {
 // Long enough for an instance to count as gone again, which begins anew after a look that a snapshot delayed.
 constexpr Duration kSnapshotLasts = std::chrono::minutes(5);
 constexpr int kLockSeconds = 40;
-constexpr Duration kLockTrusted = std::chrono::seconds(30);  // a change has time to be made before it ends
+constexpr Duration kLockTrusted = std::chrono::seconds(30);     // a change has time to be made before it ends
+constexpr Duration kReportPatience = std::chrono::seconds(20);  // the leader reports a change within ten
 constexpr Duration kAfterStep = std::chrono::milliseconds(200);
 constexpr Duration kWaiting = std::chrono::seconds(1);
 constexpr Duration kSteady = std::chrono::seconds(5);
@@ -527,7 +528,22 @@ Task<void> EtcdAgent::extend() {
   if (status.ok()) extended_after_ = extend_tried_after_;
 }
 
+// `terrace status` counts a reported member whose instance is gone as lost. Of two members, that is the quorum.
+Task<void> EtcdAgent::await_report_without_me() {
+  const auto is_me = [&](const Member& each) { return each.name == me_.instance; };
+  const bool has_left = view_.cluster && std::ranges::none_of(view_.cluster->members, is_me);
+  if (!has_left || (view_.group && view_.group->desired == 0)) co_return;
+  const Duration end = effects_.clock.monotonic() + kReportPatience;
+  while (effects_.clock.monotonic() < end) {
+    const Result<Stored<ClusterReport>> report = co_await kEtcdReport.read(effects_.store, IfDamaged::kNoValue);
+    if (report.ok() && (!report->value || std::ranges::none_of(report->value->members, is_me, &MemberReport::member)))
+      co_return;
+    co_await effects_.loop.sleep(kWaiting);
+  }
+}
+
 Task<void> EtcdAgent::release() {
+  co_await await_report_without_me();
   const Status<> status = co_await effects_.termination.release();
   check(status);
   if (status.ok()) released_ = true;

@@ -88,6 +88,7 @@ class EtcdAgent {
   Task<void> remove(uint64_t member);
   Task<void> save();
   Task<void> extend();
+  Task<void> await_report_without_me();
   Task<void> release();
   Task<void> perform_under_lock(Action action);
   Task<void> publish();

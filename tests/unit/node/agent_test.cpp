@@ -92,7 +92,10 @@ class World final : public EtcdCluster,
     return {};
   }
   Task<Status<>> start(EtcdStart) override { co_return Status<>(); }
-  Task<void> stop() override { co_return; }
+  Task<void> stop() override {
+    running_ = false;
+    co_return;
+  }
   Task<bool> running() override { co_return running_; }
   bool serves_privately() override { return false; }
   bool is_named() override { return true; }
@@ -104,6 +107,7 @@ class World final : public EtcdCluster,
 
   Task<Result<std::optional<StoredObject>>> get(std::string key, size_t) override {
     if (reports.contains(key) && reports[key].empty()) co_return Failure{"SlowDown"};
+    if (key == kEtcdReport.key) co_return std::optional<StoredObject>(leaders_report());
     if (key == kMarker.key && !has_marker) co_return Result<std::optional<StoredObject>>(std::nullopt);
     const StoredObject object{reports.contains(key) ? reports[key] : to_text(marker), "etag"};
     co_return Result<std::optional<StoredObject>>(std::optional<StoredObject>(object));
@@ -135,7 +139,10 @@ class World final : public EtcdCluster,
     ++extensions;
     co_return Failure{"AccessDenied"};
   }
-  Task<Status<>> release() override { co_return Status<>(); }
+  Task<Status<>> release() override {
+    released = true;
+    co_return Status<>();
+  }
   Task<Status<>> take(std::string, std::string) override {
     ++snapshots;
     clock_.advance(snapshot_takes);
@@ -153,6 +160,8 @@ class World final : public EtcdCluster,
   bool disk_full = false;
   bool restored = false;
   bool is_terminating = false;  // as instance metadata says
+  bool released = false;
+  Duration report_lags_until{0};  // the leader's report still has this node as a member
   uint64_t leader = 1;
   bool refuses_moves = false;
   bool has_removed_leader = false;
@@ -164,6 +173,13 @@ class World final : public EtcdCluster,
   std::optional<Duration> removed_after;  // since the lock was taken
 
  private:
+  StoredObject leaders_report() const {
+    ClusterReport report;
+    for (const Member& each : cluster.members) report.members.push_back({each, {}});
+    if (clock_.monotonic() < report_lags_until) report.members.push_back({{1, "i-1", "10.0.0.1", false, true}, {}});
+    return {to_text(report), "etag"};
+  }
+
   VirtualClock& clock_;
   std::optional<Record> record_ = Record{};
   Duration locked_{0};
@@ -172,6 +188,16 @@ class World final : public EtcdCluster,
 
 class EtcdAgentTest : public testing::Test {
  protected:
+  // Terminates this node, and returns after how long it has completed its lifecycle hook.
+  Duration time_to_leave(Duration report_lag) {
+    const Duration start = clock_.monotonic();
+    world_.report_lags_until = start + report_lag;
+    world_.group.instances.front().lifecycle = "Terminating:Wait";
+    for (int step = 0; step < 10 && !world_.released; ++step) loop_.run(agent_.step());
+    EXPECT_TRUE(world_.released);
+    return clock_.monotonic() - start;
+  }
+
   VirtualClock clock_;
   VirtualWaiter waiter_{clock_};
   Loop loop_{clock_, &waiter_};
@@ -272,6 +298,19 @@ TEST_F(EtcdAgentTest, ALeaderThatCannotHandOverStillLeaves) {
   world_.refuses_moves = true;
   for (int step = 0; step < 3; ++step) loop_.run(agent_.step());
   EXPECT_TRUE(world_.has_removed_leader);
+}
+
+TEST_F(EtcdAgentTest, AnInstanceOutlastsTheLastReportThatHasItsMember) {
+  EXPECT_EQ(time_to_leave(8 * kSecond), 8 * kSecond);
+}
+
+TEST_F(EtcdAgentTest, AReportThatIsNeverRewrittenDoesNotHoldAnInstance) {
+  EXPECT_LE(time_to_leave(3600 * kSecond), 30 * kSecond);
+}
+
+TEST_F(EtcdAgentTest, NoReportIsAwaitedWhenAllMembersLeave) {
+  world_.group.desired = 0;
+  EXPECT_EQ(time_to_leave(3600 * kSecond), Duration{0});
 }
 
 TEST_F(EtcdAgentTest, TheSecondVoterTakesTheLeadershipOnce) {
