@@ -32,7 +32,7 @@ class HttpsCase(AppsCase):
 
     def until_version(self, version: int, host: str = HOST) -> None:
         wanted = f"version {version} 200"
-        until(f"{host} has {wanted}", lambda: self.get(f"https://{host}/cgi-bin/slow") == wanted, 60)
+        until(f"{host} has {wanted}", lambda: self.get(f"https://{host}/cgi-bin/slow") == wanted, 60, self.swarm.logs)
 
     def diagnosis(self, code: str) -> str:
         """Returns what the command of this problem of `status` prints, and then the problem's cause."""
@@ -51,6 +51,10 @@ class HttpsCase(AppsCase):
 
         self.swarm.until("all proxies are in service", serve, 240)
 
+    def failed_requests(self) -> str:
+        """Returns the proxies' reasons."""
+        return self.terrace("apps", "logs", "-requests", "-tail=10000", r"-grep=\b50[234]\b", "shop", expect=None)
+
     def counted(self, what: str, action, hosts: tuple[str, ...] = (HOST,)) -> None:
         for host in hosts:
             self.swarm.start_asking(host, sys.executable, str(CLIENT), host)
@@ -59,7 +63,7 @@ class HttpsCase(AppsCase):
             answered, lost = self.swarm.answers(only=host)
             print(f"{what}, {host}: {answered} requests, {len(lost)} lost", flush=True)
             with self.subTest(what, host=host):
-                self.assertEqual(lost[:10], [], self.swarm.logs())
+                self.assertEqual(lost[:10], [], self.swarm.logs() + (self.failed_requests() if lost else ""))
                 self.assertGreater(answered, 0)
 
 
@@ -149,6 +153,9 @@ class PublicFaults(HttpsCase):
         subprocess.run([*as_docker, freeze, os.path.dirname(hosts)], check=True)
         self.terrace("apps", "deploy", "-detach", self.write_app("shop", public_shop.compose(1, 1)))
         until("the proxy fails to join", lambda: "joining shop_https" in self.swarm.logs(), 60, self.swarm.logs)
+        # The proxy fails its health check for 15 s. An idle connection of the load balancer can delay its stop by 60 s.
+        self.get(f"https://{HOST}/")
+        until("it is replaced", lambda: self.swarm.logs().count("starting the proxy") == 2, 120, self.swarm.logs)
         self.until_version(1)
 
     def test_hosts_faults_and_the_end(self) -> None:
@@ -180,9 +187,12 @@ class PublicFaults(HttpsCase):
 
         self.set_value("public_https", "false")
         self.terrace("up", "-auto-approve", "-only", "https")
-        until("the proxy is gone", lambda: not self.swarm.docker("worker-1", "ps", "-aqf", "name=terrace-proxy"), 200)
-        self.assertIn("app_not_public", self.codes())
+        until("status says so", lambda: "app_not_public" in self.codes(), 200)
         self.assertIn("the cluster has no HTTPS", self.deploy(2, expect=1))
+        # The settings may have been deleted by accident, so the proxy stays as long as a public service does.
+        self.assertTrue(self.swarm.docker("worker-1", "ps", "-qf", "name=terrace-proxy"))
+        self.terrace("apps", "remove", "-auto-approve", "shop")
+        until("the proxy is gone", lambda: not self.swarm.docker("worker-1", "ps", "-aqf", "name=terrace-proxy"), 200)
 
 
 class Tunnel(HttpsCase):

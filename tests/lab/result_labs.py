@@ -109,6 +109,35 @@ class Unwell(ResultCase):
             self.until_version(1)
         self.assertNotIn("app_crash_loop", self.problems())
 
+    def test_a_program_that_does_not_listen_on_the_port_of_its_label(self) -> None:
+        self.begin_with_shop(1)
+        self.deploy(1, 1)
+        web = public_shop.compose(2, 1)["services"]["web"]
+        web["deploy"]["labels"]["terrace.https"] = f"{HOST}:9999"
+        self.assertIn("0.0.0.0:8080", self.deploy_services("shop", {"web": web}, expect=1))
+        self.until_version(1)
+
+        web = public_shop.compose(3, 1)["services"]["web"]
+        web["command"][2] = web["command"][2].replace("-p 8080", "-p 127.0.0.1:8080")
+        del web["healthcheck"]
+        self.assertIn("127.0.0.1:8080", self.deploy_services("shop", {"web": web}))
+        self.assertIn("app_closed_port", self.problems())
+        self.assertEqual(json.loads(self.terrace("status", "-json", expect=None))["health"]["status"], "critical")
+        self.deploy(4, 1)
+        self.until_version(4)
+        self.assertNotIn("app_closed_port", self.problems())
+
+        web = public_shop.compose(5, 1)["services"]["web"]
+        web["command"][2] = "httpd -f -p 8080 -h /www & echo $$! >/pid; sleep 9999"
+        web["stop_signal"] = "SIGKILL"
+        del web["healthcheck"]
+        self.deploy_services("shop", {"web": web})
+        self.until_version(5)
+        until("the old task has stopped", lambda: len(self.containers("shop_web")["worker-1"]) == 1)
+        (container,) = self.containers("shop_web")["worker-1"]
+        self.swarm.docker("worker-1", "exec", container, "sh", "-c", "kill $(cat /pid)")
+        until("a server that has ended is reported", lambda: "app_closed_port" in self.problems(), 120)
+
     def test_a_crash_loop_and_a_proxy_without_servers(self) -> None:
         self.begin_with_shop(2)
         leak = ["sh", "-c", "sleep 15; a=x; while :; do a=$$a$$a; done"]

@@ -154,7 +154,7 @@ resource "aws_lb_listener" "http" {
   }
 }
 
-# The workers run their proxies while this object exists.
+# The workers run their proxies while this object or a public service exists.
 resource "aws_s3_object" "settings" {
   count = local.count
 

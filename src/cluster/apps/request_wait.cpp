@@ -146,7 +146,7 @@ void report_success(Reporter& reporter, const AppReport& app) {
                       "during the deploy. Each node runs the image that it finds under that tag.",
                       each.image));
     using namespace warning_code;
-    for (const char* code : {kNoServers, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
+    for (const char* code : {kNoServers, kClosedPort, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);

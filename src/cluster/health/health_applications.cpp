@@ -118,6 +118,7 @@ class AppJudge {
         {warning_code::kCrashLoop, "keeps crashing"},
         {warning_code::kIsolated, "has tasks on an isolated node"},
         {warning_code::kNoServers, "is not reached by all proxies"},
+        {warning_code::kClosedPort, "does not listen on its public port"},
         {warning_code::kOneNode, "depends on one node"},
         {warning_code::kStopped, "is stopped"},
         {warning_code::kImageVolume, "has data outside of its volumes"},
@@ -127,7 +128,8 @@ class AppJudge {
     for (const auto& [code, cause] : service.warnings) {
       if (!causes_.insert(cause).second) continue;
       const auto known = kPredicates.find(code);
-      add(Level::kWarning, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
+      const Level level = code == warning_code::kClosedPort ? Level::kCritical : Level::kWarning;
+      add(level, "app_" + code, known == kPredicates.end() ? "has a problem" : known->second, cause);
       if (code == warning_code::kVolumeLost) problems_.back().command = "terrace apps restore " + app_.name;
       if (service.commands.contains(code)) problems_.back().command = service.commands.at(code);
     }

@@ -109,13 +109,24 @@ Task<void> WorkerReporter::run() {
       warnings_.check("listing the exited tasks", read);
     }
     if (parts_.proxy != nullptr) {
-      report_.unserved = parts_.proxy->unserved();
-      report_.routes = parts_.proxy->loaded_routes();
+      const Status<> read = co_await catch_exceptions(read_proxy());
+      warnings_.check("checking the ports of the public services", read);
     }
     const Status<> written = co_await catch_exceptions(write());
     warnings_.check("reporting to the swarm leader", written);
     co_await parts_.loop.sleep(kExitPollInterval);
   }
+}
+
+// The ports come last, so that they are never those of older routes than the report names.
+Task<Status<>> WorkerReporter::read_proxy() {
+  report_.unserved = parts_.proxy->unserved();
+  report_.routes = parts_.proxy->loaded_routes();
+  const Duration now = parts_.loop.clock().monotonic();
+  const Result<PortCheck::Causes> closed = co_await ports_.find_closed(parts_.proxy->routes(), now);
+  if (!closed.ok()) co_return Failure{closed.error()};
+  report_.closed_ports = *closed;
+  co_return Status<>();
 }
 
 Task<Status<>> WorkerReporter::read_exits() {

@@ -27,7 +27,8 @@ defaults
   # Each request gets a new connection, so that only a refused connection is ever retried.
   option http-server-close
   option redispatch 1
-  retries 3
+  # Docker's DNS can list stopped tasks for a while. If they are half of all, three retries lose 4% of the requests.
+  retries 10
   # After a reload, the load balancer's connections end with a response, and not while a request is on its way.
   option idle-close-on-response
   timeout connect 2s

@@ -44,6 +44,7 @@ class Proxy {
 
   // Returns the names of the routes whose requests go to tasks, or nullopt until the routes were read.
   std::optional<std::set<std::string>> served_routes() const;
+  Routes routes() const { return view_.routes.value_or(Routes()); }
   bool is_on() const { return view_.routes.has_value(); }
   bool is_running() const { return view_.is_running; }
   // Returns whether another worker may leave: see is_in_service() in proxy_step.h.

@@ -215,6 +215,27 @@ std::string first_loss(const Rules& rules, Trouble trouble = Trouble::kReboots) 
   return {};
 }
 
+TEST(HttpsHandover, TheLastOldTaskOutlastsTheGossipAboutTheNewOne) {
+  DockerLists lists;
+  const Json spec{{"Name", "shop_web"},
+                  {"Labels", {{kStackLabel, "shop"}, {kDeployLabel, "d"}, {"terrace.https", "a.example.com:80"}}},
+                  {"Mode", {{"Replicated", {{"Replicas", 2}}}}},
+                  {"UpdateConfig", {{"Order", "start-first"}}}};
+  lists.services.push_back({{"ID", "shop"}, {"Spec", spec}});
+  for (const auto& [node, availability] : {std::pair("old", "pause"), std::pair("new", "active")}) {
+    lists.nodes.push_back({{"ID", node}, {"Spec", {{"Availability", availability}}}, {"Status", {{"State", "ready"}}}});
+    lists.tasks.push_back({{"ServiceID", "shop"},
+                           {"NodeID", node},
+                           {"DesiredState", "running"},
+                           {"Status", {{"State", "running"}, {"Timestamp", "1970-01-01T00:10:00Z"}}}});
+  }
+  const auto step_at = [&](int time) { return next_handover_step(lists.view(), {"old"}, seconds(time)); };
+  EXPECT_EQ(step_at(602).paused, std::set<std::string>{"old"});
+  EXPECT_TRUE(step_at(602).moved.empty());
+  EXPECT_TRUE(step_at(606).paused.empty());
+  EXPECT_TRUE(step_at(60).paused.empty());  // the new node's clock is ahead
+}
+
 TEST(HttpsSimulation, NoRequestIsLost) {
   EXPECT_EQ(first_loss({}), "");
   EXPECT_EQ(first_loss({}, Trouble::kFullDisk), "");

@@ -131,6 +131,7 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
     view.desired = desired_.apps().at(app);
     view.services = observed_.services(app);
     view.awaits_proxies = proxies.may_miss(view.services);
+    view.closed_ports = observed_.closed_ports(app);
     view.now = now();
     view.listing = listing_of(app);
     if (const AppRecord* record = observed_.record(app)) {

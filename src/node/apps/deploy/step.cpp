@@ -121,8 +121,19 @@ bool waits_for_proxies(const AppView& view) {
   Duration ready = std::chrono::seconds(view.record->since);
   for (const ServiceView& each : view.services) ready = std::max(ready, each.started);
   const int64_t elapsed = view.now - view.record->since;
-  return view.awaits_proxies && std::chrono::seconds(view.now) < ready + kProxiesTimeout &&
-         elapsed < kRolloutTimeoutSeconds;
+  return (view.awaits_proxies || !view.closed_ports.empty()) &&
+         std::chrono::seconds(view.now) < ready + kProxiesTimeout && elapsed < kRolloutTimeoutSeconds;
+}
+
+// Returns a service of a new version that is healthy, but does not listen where the proxies connect. One without a
+// health check may still be starting.
+const ServiceView* unreachable_service(const AppView& view) {
+  const AppRecord& record = *view.record;
+  if (record.target.version == record.good.version) return nullptr;
+  const auto found = std::ranges::find_if(view.services, [&](const ServiceView& each) {
+    return is_judged(record, each) && each.has_health_check && view.closed_ports.contains(each.name);
+  });
+  return found == view.services.end() ? nullptr : &*found;
 }
 
 AppStep watch(const AppView& view) {
@@ -159,6 +170,8 @@ AppStep watch(const AppView& view) {
     next.stage = AppStage::kMigrations;
     return {AppMove::kWriteRecord, std::move(next)};
   }
+  if (const ServiceView* closed = unreachable_service(view); closed != nullptr && !waits_for_proxies(view))
+    return step_after_failure(record, closed->name + ": " + view.closed_ports.at(closed->name), view.now);
   if (!is_watched && !view.unread_alarm.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, view.unread_alarm, view.now);
   return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
@@ -199,7 +212,7 @@ bool rolls_out_requested_secret(const AppView& view) {
 
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
 bool runs_after_all(const AppView& view) {
-  return is_in_docker(*view.record, view.services) &&
+  return is_in_docker(*view.record, view.services) && unreachable_service(view) == nullptr &&
          std::all_of(view.services.begin(), view.services.end(), [&](const ServiceView& each) {
            return !is_judged(*view.record, each) || (runs(each) && each.alarm.empty());
          });

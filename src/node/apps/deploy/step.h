@@ -24,9 +24,10 @@ struct AppView {
   std::string error;              // why the last attempt to deploy must be repeated; may be empty
   const RunBook* runs = nullptr;  // null until it is loaded
   std::string name;
-  int64_t now = 0;              // seconds since 1970
-  std::string listing = {};     // as in AppRecord, but the current one
-  bool awaits_proxies = false;  // ProxyStates::may_miss() its services
+  int64_t now = 0;                                       // seconds since 1970
+  std::string listing = {};                              // as in AppRecord, but the current one
+  bool awaits_proxies = false;                           // ProxyStates::may_miss() its services
+  std::map<std::string, std::string> closed_ports = {};  // ObservedState::closed_ports()
 };
 
 enum class AppMove : uint8_t {

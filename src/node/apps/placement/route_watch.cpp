@@ -12,7 +12,8 @@ namespace terrace::node {
 
 namespace {
 
-constexpr Duration kGapReportDelay = std::chrono::seconds(20);  // a new proxy or task needs a few seconds
+constexpr Duration kGapReportDelay = std::chrono::seconds(20);     // a new proxy or task needs a few seconds
+constexpr Duration kClosedReportDelay = std::chrono::seconds(40);  // less than a deploy waits for the port
 constexpr Duration kGapRepairDelay = std::chrono::minutes(1);
 constexpr Duration kGapRepairInterval = std::chrono::minutes(10);
 
@@ -27,7 +28,9 @@ void RouteWatch::observe() {
   }
   const Duration now = clock_.monotonic();
   std::map<std::string, Gap> gaps;
+  std::set<std::string> closed;
   for (const auto& [app, record] : observed_.records()) {
+    for (const auto& [service, cause] : observed_.closed_ports(app)) closed.insert(app + "_" + service);
     for (const ServiceView& service : observed_.services(app)) {
       std::set<std::string> instances;
       for (const std::string& host : service.hosts) instances.insert(lacking[host].begin(), lacking[host].end());
@@ -38,6 +41,7 @@ void RouteWatch::observe() {
     }
   }
   gaps_ = std::move(gaps);
+  closed_.observe(closed, now);
 }
 
 Task<Status<>> RouteWatch::reconcile() {
@@ -57,8 +61,13 @@ Task<Status<>> RouteWatch::reconcile() {
 
 void RouteWatch::add_to(AppsReport& report) const {
   for (AppReport& app : report.applications) {
+    const std::map<std::string, std::string> closed = observed_.closed_ports(app.name);
     for (ServiceView& service : app.services) {
-      const auto gap = gaps_.find(app.name + "_" + service.name);
+      const std::string name = app.name + "_" + service.name;
+      if (closed.contains(service.name) && closed_.has_lasted(name, kClosedReportDelay, clock_.monotonic()))
+        service.warnings[warning_code::kClosedPort] =
+            fmt::format("{} runs, but requests get 503: {}.", service.name, closed.at(service.name));
+      const auto gap = gaps_.find(name);
       if (gap == gaps_.end() || clock_.monotonic() - gap->second.since < kGapReportDelay) continue;
       service.warnings[warning_code::kNoServers] =
           fmt::format("{} runs, but requests through {} get 503, because Docker's DNS lists no task there.",

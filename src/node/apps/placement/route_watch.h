@@ -9,6 +9,7 @@
 #include "node/apps/history/history_keeper.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/report.h"
+#include "node/runtime/first_seen.h"
 
 namespace terrace::node {
 
@@ -36,6 +37,7 @@ class RouteWatch {
   const Clock& clock_;
   Log& log_;
   std::map<std::string, Gap> gaps_;  // by the service's name in Docker
+  FirstSeen closed_;                 // the services with a closed port, by the same names
 };
 
 }  // namespace terrace::node

@@ -38,6 +38,7 @@ Task<Status<>> ObservedState::refresh() {
   docker_ = std::move(*docker);
   explain_tasks(docker_, reports_, clock_.wall());
   services_ = applications_in(docker_, clock_.wall());
+  closed_ports_ = closed_ports_in(docker_, reports_);
   co_return read;
 }
 
@@ -68,6 +69,11 @@ Task<Status<>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoin
 std::vector<ServiceView> ObservedState::services(const std::string& app) const {
   const auto found = services_.find(app);
   return found == services_.end() ? std::vector<ServiceView>() : found->second;
+}
+
+std::map<std::string, std::string> ObservedState::closed_ports(const std::string& app) const {
+  const auto found = closed_ports_.find(app);
+  return found == closed_ports_.end() ? std::map<std::string, std::string>() : found->second;
 }
 
 std::vector<const Service*> ObservedState::updatable_services() const {

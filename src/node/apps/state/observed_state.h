@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/apps/state/record_store.h"
+#include "node/apps/tasks/closed_ports.h"
 #include "node/apps/tasks/tasks.h"
 #include "node/apps/tasks/worker_report.h"
 #include "node/runtime/first_seen.h"
@@ -33,6 +34,8 @@ class ObservedState {
   const WorkerReports& reports() const { return reports_; }
   std::vector<ServiceView> services(const std::string& app) const;
   const std::map<std::string, std::vector<ServiceView>>& services_by_app() const { return services_; }
+  // Returns why no proxy can connect to a service of the application, by service.
+  std::map<std::string, std::string> closed_ports(const std::string& app) const;
   bool has_records_in_bucket() const { return records_.is_in_bucket(); }
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
@@ -53,6 +56,7 @@ class ObservedState {
   WorkerReports reports_;
   FirstSeen strangers_;  // the keys of the reports whose nodes are not in the swarm
   std::map<std::string, std::vector<ServiceView>> services_;
+  ClosedPorts closed_ports_;
 };
 
 }  // namespace terrace::node

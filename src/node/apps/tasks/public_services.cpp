@@ -19,6 +19,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr Duration kUpdateStartDelay = std::chrono::seconds(5);  // Docker starts an update shortly after accepting it
+constexpr Duration kGossipDelay = std::chrono::seconds(5);       // until the other nodes' proxies know a new task
 
 std::vector<compose::PublicHost> hosts_in(const Labels& labels) {
   Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(label_text(labels, compose::kHttpsLabel));
@@ -172,7 +173,8 @@ HandoverStep next_handover_step(const DockerView& docker, const std::set<std::st
     const std::string& node = task.node_id;
     const bool is_running = task.state == TaskState::kRunning;
     if (is_running && leaving.contains(node)) spread.leaving.insert(node);
-    if (staying_ids.contains(node)) (is_running ? spread.runs_elsewhere : spread.starts_elsewhere) = true;
+    const bool is_known = is_running && std::chrono::abs(now - task.status_time) >= kGossipDelay;
+    if (staying_ids.contains(node)) (is_known ? spread.runs_elsewhere : spread.starts_elsewhere) = true;
   }
   HandoverStep step;
   for (const Service& service : docker.services) {

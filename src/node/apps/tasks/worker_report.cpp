@@ -34,6 +34,14 @@ std::string failed_checks_output(const Json& checks, uint64_t streak, uint64_t r
   return last;
 }
 
+std::map<std::string, std::string> parse_task_causes(const Json& tasks, size_t limit) {
+  std::map<std::string, std::string> causes;
+  for (const auto& [task, cause] : tasks.items()) {
+    if (cause.is_string() && causes.size() < limit) causes[task] = one_line(cause.get<std::string>());
+  }
+  return causes;
+}
+
 VolumeInventory parse_inventory(const Json& volumes) {
   const auto cut = [](const std::string& text) { return one_line(text.substr(0, kMaxVolumeNameBytes)); };
   VolumeInventory inventory;
@@ -53,6 +61,7 @@ std::string to_text(const WorkerReport& report) {
   for (const auto& [task, load] : report.tasks) document["tasks"][task] = json_of(load);
   if (report.node) document["node"] = json_of(*report.node);
   if (!report.image_volumes.empty()) document["image_volumes"] = report.image_volumes;
+  if (!report.closed_ports.empty()) document["closed_ports"] = report.closed_ports;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
     document["inventory"][name] = {{"identity", volume.identity}, {"app", volume.app}, {"empty", volume.is_empty}};
@@ -62,10 +71,8 @@ std::string to_text(const WorkerReport& report) {
 WorkerReport parse_worker_report(const std::string& text) {
   const Json document = checked_json(text);
   WorkerReport report;
-  for (const auto& [task, cause] : object_at(document, "exits").items()) {
-    if (cause.is_string() && report.exits.size() < kMaxReportedExits)
-      report.exits[task] = one_line(cause.get<std::string>());
-  }
+  report.exits = parse_task_causes(object_at(document, "exits"), kMaxReportedExits);
+  report.closed_ports = parse_task_causes(object_at(document, "closed_ports"), kMaxReportedTasks);
   for (const Json& host : list_at(document, "unserved")) {
     if (host.is_string()) report.unserved.insert(host.get<std::string>());
   }

@@ -35,6 +35,7 @@ struct WorkerReport {
   std::optional<NodeLoad> node = {};
   std::optional<VolumeInventory> inventory = {};                    // nullopt unless it is complete
   std::map<std::string, std::set<std::string>> image_volumes = {};  // filled_image_volumes()
+  std::map<std::string, std::string> closed_ports = {};  // closed_port_cause() of its public tasks, by their ids
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance

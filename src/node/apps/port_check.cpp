@@ -1,0 +1,82 @@
+#include "node/apps/port_check.h"
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "node/apps/tasks/closed_ports.h"
+#include "node/docker/labels.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kOpenPortInterval = std::chrono::seconds(30);  // a busy task has many sockets to read
+
+struct PublicPorts {
+  std::string network;
+  std::set<int> ports;
+};
+
+// By the service's name in Docker.
+std::map<std::string, PublicPorts> public_ports(const Routes& routes) {
+  std::map<std::string, PublicPorts> services;
+  for (const auto& [name, route] : routes) {
+    for (const auto& [service, port] : route.ports) {
+      PublicPorts& each = services[route.app + "_" + service];
+      each.network = proxy_network(route.app);
+      each.ports.insert(port);
+    }
+  }
+  return services;
+}
+
+}  // namespace
+
+Task<Result<std::string>> PortCheck::read_sockets(std::string container) {
+  const std::string path = "/containers/" + container + "/json";
+  const DockerEngine::Response inspected = co_await docker_.get(path);
+  if (!inspected.ok()) co_return Failure{inspected.error().message};
+  const std::string table = fmt::format("/proc/{}/net/tcp", number_at(object_at(*inspected, "State"), "Pid"));
+  const Result<std::string, FileError> ipv6 = files_.read(table + "6");  // missing if the kernel has no IPv6
+  const Result<std::string, FileError> ipv4 = files_.read(table);
+  if (!ipv4.ok()) co_return Failure{ipv4.error().message};
+  co_return *ipv4 + (ipv6.ok() ? *ipv6 : "");
+}
+
+Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration now) {
+  if (now >= forget_at_) {
+    open_.clear();
+    forget_at_ = now + kOpenPortInterval;
+  }
+  Causes causes;
+  const std::map<std::string, PublicPorts> services = public_ports(routes);
+  if (services.empty()) co_return causes;
+  const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
+  const DockerEngine::Response containers = co_await docker_.get(path);
+  if (!containers.ok()) co_return Failure{containers.error().message};
+  std::set<std::pair<std::string, int>> open;
+  for (const nlohmann::json& container : *containers) {
+    const auto service = services.find(text_at(object_at(container, "Labels"), kServiceNameLabel));
+    if (service == services.end()) continue;
+    const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
+    const nlohmann::json& networks = object_at(object_at(container, "NetworkSettings"), "Networks");
+    const std::string address = text_at(object_at(networks, service->second.network.c_str()), "IPAddress");
+    for (const int port : service->second.ports) {
+      std::string cause;
+      if (!open_.contains({task, port})) {
+        const Result<std::string> sockets = co_await read_sockets(text_at(container, "Id"));
+        if (!sockets.ok()) break;
+        cause = closed_port_cause(parse_listeners(*sockets), address, port);
+      }
+      if (cause.empty()) {
+        open.emplace(task, port);
+      } else {
+        causes.emplace(task, std::move(cause));
+      }
+    }
+  }
+  open_ = std::move(open);
+  co_return causes;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,29 @@
+// Finds public services that do not listen on the port of their label, so that no proxy can reach them. A worker reads
+// its tasks' sockets from /proc, which sends the program nothing. These are pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/apps/tasks/worker_report.h"
+#include "node/docker/docker_view.h"
+
+namespace terrace::node {
+
+struct ListeningSocket {
+  std::string address;  // "0.0.0.0" for all addresses, also those of IPv6
+  int port = 0;
+};
+
+// Reads /proc/PID/net/tcp and tcp6. Leaves out Docker's DNS server.
+std::vector<ListeningSocket> parse_listeners(const std::string& tables);
+
+// Returns why a connection to this address and port would be refused, or an empty string.
+std::string closed_port_cause(const std::vector<ListeningSocket>& listeners, const std::string& address, int port);
+
+// The cause of each service whose running tasks all have a closed port, by application and service.
+using ClosedPorts = std::map<std::string, std::map<std::string, std::string>>;
+ClosedPorts closed_ports_in(const DockerView& docker, const WorkerReports& reports);
+
+}  // namespace terrace::node
