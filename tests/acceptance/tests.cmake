@@ -4,7 +4,7 @@
 set(quick_tests
   language state modules module_tests plugins json reference
   strict data backend
-  stacks requests doctor keys roll upgrade https compose project_files backups alarms pages
+  stacks requests doctor keys roll upgrade https compose project_files backups alarms pages blocks
   agent ignition terraced/one_node_forms_a_cluster_of_one apps/Life)
 # These mostly wait for timers, and are in the pool "waiting" (scheduling.cmake).
 set(waiting_tests terraced lab lab_systemd containers apps partition configuration node_policies ignition

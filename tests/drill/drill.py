@@ -100,7 +100,8 @@ class Drill:
 
     def print_totals(self) -> None:
         """Counts each request for the kind of step in which it ended."""
-        steps, beginnings = self.scene.plan.steps, self.scene.history.steps
+        beginnings = self.scene.history.steps
+        steps = self.scene.plan.steps[: len(beginnings)]
         failed = collections.defaultdict(list)
         for request in self.scene.requests():
             if number := bisect.bisect(beginnings, request.ended):
@@ -130,9 +131,10 @@ def main() -> int:
             flags = f"-seed {options.seed}" + " -data" * options.data
             print(f"\nTo repeat its steps: ./terrace-dev drill {options.steps} {flags}")
             return 1
+        finally:
+            drill.print_totals()
         failed = [bool(each.error) for each in scene.requests()]
         print(f"The drill passed: {options.steps} steps, {len(failed)} requests, {sum(failed)} lost")
-        drill.print_totals()
     return 0
 
 

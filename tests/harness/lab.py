@@ -103,7 +103,9 @@ class Lab:
         return took
 
     def etcdctl(self, *words, node="worker-1"):
-        return self.run("exec", f"-node={node}", "-host", "etcdctl", "--command-timeout=5s", *words)
+        output = self.run("exec", f"-node={node}", "-host", "etcdctl", "--command-timeout=5s", *words)
+        # etcdctl logs each retry, as during an election, on standard error.
+        return "".join(line for line in output.splitlines(keepends=True) if not line.startswith('{"level":'))
 
     def members(self):
         """As etcd counts them, by a linearizable read."""

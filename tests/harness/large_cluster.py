@@ -6,6 +6,10 @@ import json
 import cluster
 import world
 
+# Unlike AWS, the emulator launches a group's instances before it responds. A thousand can outlast the request's
+# timeout, and each retry then launches them again.
+STEP = 200
+
 
 class LargeCluster:
     def __init__(self, workers: int, values: str = "") -> None:
@@ -13,10 +17,12 @@ class LargeCluster:
         self.proxy = world.Proxy(self.moto.endpoint)
         self.cluster = cluster.Cluster(self.proxy.endpoint, values)
         self.terrace = self.cluster.terrace
-        self.cluster.set("worker_size", f"{{ desired = {workers}, max = {workers} }}")
+        self.workers = workers
 
     def up(self) -> None:
-        self.terrace("up", "-auto-approve", "worker")
+        for size in *range(STEP, self.workers, STEP), self.workers:
+            self.cluster.set("worker_size", f"{{ desired = {size}, max = {self.workers} }}")
+            self.terrace("up", "-auto-approve", "worker")
         client = world.session(self.moto.endpoint)
         client("ssm").put_parameter(Name="/harbor/etcd/ca", Value="a CA", Type="SecureString")
         self.s3 = client("s3")

@@ -441,13 +441,15 @@ class LostRegion(DatabaseCase):
         self.terrace("apps", "restore", "-auto-approve", "shop")
         self.assertEqual(self.sql("SELECT n, to_regclass('later') FROM orders"), "1|\n")
 
-        kept = self.folder
+        kept, listener = self.folder, self.swarm.nodes()["etcd-1"]["address"]
         self.aws("s3", "sync", f"s3://{BUCKET}", str(kept / "bucket"))
         (self.cluster / "certs").rename(kept / "certs")
         self.swarm.close()
         self.read_by_hand(kept, backup)
 
         self.begin_with_database()
+        # The backup's version reports its writes to that address, and the new node may be in another zone.
+        self.swarm.run("exec", "-node=etcd-1", "-host", "ip", "address", "replace", f"{listener}/32", "dev", "lo")
         self.aws("s3", "mb", "s3://old-backups")
         self.aws("s3", "sync", str(kept / "bucket"), "s3://old-backups")
         restore = "terrace", "apps", "restore", "-auto-approve", "-from=old-backups", f"-certs={kept}/certs", "shop"

@@ -82,9 +82,9 @@ class Repairing(lab.LabCase):
         problems = {each["code"]: each for each in health["problems"]}
         self.assertIn("did not respond for at least 10 minutes", problems["node_replaced"]["cause"])
         self.assertIn(f"{with_data} has db_rows", problems["node_not_replaced"]["cause"])
-        self.assertIn(
-            "db_rows", self.terrace(*problems["node_not_replaced"]["command"].split()[1:3], "-auto-approve", with_data)
-        )
+        replace = *problems["node_not_replaced"]["command"].split()[1:3], "-auto-approve", with_data
+        self.assertIn("db_rows", self.terrace(*replace, expect=1))  # the lab has protect_data
+        self.assertIn("db_rows", self.terrace(*replace, "-allow-data-loss"))
         self.lab.until("all nodes work", lambda now: [each["state"] for each in now["nodes"]] == ["well"] * 4, 600)
         self.assertEqual(len({each["id"] for each in self.lab.all_nodes().values()} - set(self.ids.values())), 2)
 

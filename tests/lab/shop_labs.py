@@ -30,6 +30,20 @@ class ShopCase(HttpsCase):
         listed = {each: self.swarm.docker(each, "ps", "-q", "-f", "name=shop_") for each in self.swarm.nodes("worker")}
         return {container: node for node, text in listed.items() for container in text.split()}
 
+    def settled_containers(self, count: int) -> dict[str, str]:
+        """Returns containers() once no task is about to move. A deploy can leave both replicas of web on one node."""
+
+        def is_settled() -> bool:
+            web = self.swarm.docker(self.swarm.leader(), "service", "inspect", "shop_web")
+            (service,) = json.loads(web)
+            if "terrace.moving" in service["Spec"]["Labels"] or "updating" in service.get("UpdateStatus", {}).values():
+                return False
+            listed = [self.swarm.docker(each, "ps", "-qf", "name=shop_web") for each in self.swarm.nodes("worker")]
+            return [len(each.split()) for each in listed] == [1, 1] and len(self.containers()) == count
+
+        until("no task is about to move", is_settled, 180)
+        return self.containers()
+
     def in_task(self, script: str) -> str:
         container, node = min(self.containers().items())
         return self.swarm.docker(node, "exec", container, "sh", "-c", script)
@@ -84,7 +98,7 @@ class Shop(ShopCase):
         self.assertIn("AccessDenied", starter_shop.as_ci(self.swarm, *read, expect=None))
 
     def a_failed_migration_changes_nothing(self) -> None:
-        before = self.containers()
+        before = self.settled_containers(3)
         starter_shop.push(self.swarm, "2", "echo no such column; exit 3")
         self.assertIn("no such column", self.deploy_tag("2", expect=1))
         self.assertEqual(self.containers(), before)
@@ -103,13 +117,7 @@ class Shop(ShopCase):
             self.assertIn("password authentication failed", self.in_task(f"psql -c '' '{before}' 2>&1 || true"))
 
     def renewal_restarts_nothing(self) -> None:
-        def is_balanced() -> bool:
-            nodes = list(self.containers().values())
-            update = self.swarm.docker(self.swarm.leader(), "service", "inspect", "-f", "{{.UpdateStatus}}", "shop_web")
-            return len(nodes) == 3 and len(set(nodes)) == 2 and "updating" not in update
-
-        until("no task is about to move", is_balanced, 180)
-        before, runs = self.containers(), self.app("shop")["runs"]
+        before, runs = self.settled_containers(3), self.app("shop")["runs"]
         passwords, logins = set(self.swarm.control("/registry-passwords")), self.logins()
         until(
             "the tokens of the deploy have expired",

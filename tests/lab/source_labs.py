@@ -48,7 +48,7 @@ class FromSource(ShopCase):
         self.until_version(2)
 
         # A CI job starts without a cache.
-        before, version = self.containers(), self.app("shop")["version"]
+        before, version = self.settled_containers(2), self.app("shop")["version"]
         self.swarm.run(
             "exec", "-node=etcd-1", "docker", "builder", "prune", "--all", "--force", DOCKER_CONFIG=str(self.settings)
         )
