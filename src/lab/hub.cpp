@@ -34,6 +34,8 @@ constexpr Duration kApiPatience = std::chrono::seconds(60);
 constexpr Duration kRecordPatience = std::chrono::seconds(10);
 // A machine that is down this long fails EC2's status checks, and its group hears of it.
 constexpr Duration kUnhealthyAfter = std::chrono::seconds(60);
+// An agent that is silent this long will not complete its lifecycle hook. On a busy host, others miss polls too.
+constexpr Duration kAgentPatience = std::chrono::seconds(60);
 constexpr const char* kAutoscaling = "autoscaling";
 
 // `listed` is an entry of the emulator's control /groups.
@@ -67,13 +69,15 @@ std::string etcd_text(const Machine& node, const char* key) {
 
 // Whether it has nothing left to do before its end: a node of etcd says so when it has completed its lifecycle hook,
 // others when their containers run elsewhere.
-bool has_left(const Machine& node) {
-  const bool has_containers = node.health() && node.health()->contains("containers");
+bool has_left(const ManagedNode& kept, Duration now) {
+  Machine& node = *kept.machine;
+  if (!node.health()) return !node.up() || !kept.responded_at || now - *kept.responded_at >= kAgentPatience;
+  const bool has_containers = node.health()->contains("containers");
   if (has_containers && node.instance().role != "etcd") return flag_at((*node.health())["containers"], "empty");
   const std::string action = etcd_text(node, "action");
   const bool stopped = (action == "stop" || action == "wait") &&
                        node::reason_in(object_at(*node.health(), "etcd")) == node::Reason::kTerminating;
-  return node.instance().role != "etcd" || !node.health() || stopped;
+  return node.instance().role != "etcd" || stopped;
 }
 
 }  // namespace
@@ -342,11 +346,14 @@ struct Hub::Impl {
         over.push_back(id);
       } else if (!kept.leaves_until) {
         if (effects_.files.exists(folder_of(id) + "/draining")) continue;  // load_balancers.py
-        kept.hook_timeout = co_await hook_patience(node.instance());
+        const Result<Duration> timeout = co_await hook_patience(node.instance());
+        warnings_.check("reading the lifecycle hook of " + id, timeout.ok() ? Status<>() : Failure{timeout.error()});
+        if (!timeout.ok()) continue;  // the next poll tries again
+        kept.hook_timeout = *timeout;
         kept.leaves_until = now + kept.hook_timeout;
         node.announce_termination();
         events_.add(node.name() + " is being terminated by its group");
-      } else if (has_left(node) || now >= *kept.leaves_until) {
+      } else if (has_left(kept, now) || now >= *kept.leaves_until) {
         over.push_back(id);
       }
     }
@@ -358,13 +365,13 @@ struct Hub::Impl {
 
   // How long the group's hook holds an instance back. AWS does that by itself; an API that ends instances at once does
   // not.
-  Task<Duration> hook_patience(const Instance& instance) {
+  Task<Result<Duration>> hook_patience(const Instance& instance) {
     Json params{{"AutoScalingGroupName", instance.group}};
     const std::string service = kAutoscaling;
     const std::string operation = "DescribeLifecycleHooks";
     const aws::ApiResult described = co_await session_->client().call(service, operation, std::move(params));
+    if (!described.ok()) co_return Failure{described.error().describe()};
     Duration patience{0};
-    if (!described.ok()) co_return patience;
     for (const Json& hook : list_at(*described, "LifecycleHooks")) {
       if (text_at(hook, "LifecycleTransition") == "autoscaling:EC2_INSTANCE_TERMINATING")
         patience = std::chrono::seconds(hook.value("HeartbeatTimeout", 300));
@@ -404,6 +411,7 @@ struct Hub::Impl {
         events_.add(booted.ok() ? node.name() + " is booting again"
                                 : node.name() + " cannot boot: " + booted.error().message);
       }
+      if (node.health()) kept.responded_at = effects_.clock.monotonic();
       const bool well = node.healthy();
       if (kept.was_healthy.has_value() ? *kept.was_healthy != well : well) {
         events_.add(node.name() + (well ? " is healthy" : " is unhealthy"));

@@ -26,6 +26,7 @@ struct ManagedNode {
   std::unique_ptr<Machine> machine;
   bool stays_down = false;  // the hub does not boot it again
   std::optional<Duration> down_since;
+  std::optional<Duration> responded_at;  // when its agent last responded to a poll
   bool reported_unhealthy = false;
   std::optional<Duration> leaves_until;  // set once its group is terminating it
   Duration hook_timeout{0};

@@ -61,7 +61,13 @@ class Lab:
     def logs(self):
         texts = [f"== {path}\n" + "\n".join([line for line in path.read_text(errors="replace").splitlines() if "part=" in line][-25:])
                  for path in sorted(self.directory.glob("nodes/*/log"))]
-        return "\n".join(texts)
+        return "\n".join([self.events(), *texts])
+
+    def events(self) -> str:
+        """Returns the end of the lab's own log, which says when it launched and ended each node."""
+        log = self.directory / "lab.log"
+        lines = log.read_text(errors="replace").splitlines() if log.exists() else []
+        return "\n".join([f"== {log}", *[line for line in lines if "part=lab" in line][-15:]])
 
     def status(self):
         return json.loads(self.run("status", "-json"))

@@ -1,5 +1,6 @@
 """A lab whose nodes boot: `terrace lab up -systemd`, or `-machines`."""
 
+import itertools
 import os
 import pathlib
 import re
@@ -91,12 +92,14 @@ class BootedLab(lab.Lab):
         self.run("exec", str(self.directory / "boot/push-etcd"), os.fspath(folder), image)
 
     def logs(self) -> str:
-        texts = []
+        texts = [self.events()]
+        names = re.findall(r"(?m)^(\S+) +i-", self.run("status", "-no-color", expect=None))
+        # The agents come first and apart, because an etcd without a quorum fills any journal.
+        for unit, name in itertools.product(("terraced", "terrace-*"), names):
+            words = ("journalctl", "--no-pager", "--lines=20", f"--unit={unit}")
+            texts += [f"== {unit} on {name}", self.run("exec", f"-node={name}", *words, expect=None)]
         for path in sorted(self.directory.glob("nodes/*/log")):
             texts += [f"== {path}", *path.read_text(errors="replace").splitlines()[-10:]]
-        words = ("journalctl", "--no-pager", "--lines=30", "--unit=terrace*")
-        for name in re.findall(r"(?m)^(\S+) +i-", self.run("status", "-no-color", expect=None)):
-            texts += [f"== journal of {name}", self.run("exec", f"-node={name}", *words, expect=None)]
         return "\n".join(texts)
 
 

@@ -19,6 +19,7 @@ import unittest
 
 import lab
 import lab_secrets
+import swarm
 from lab import not_linearizable
 from polling import until
 
@@ -188,6 +189,22 @@ class Cases(lab.LabCase):
             (one.cwd / name).write_text(f"#!/bin/sh\n{script}\n")
             (one.cwd / name).chmod(0o755)
         return f"{one.cwd}:{lab.environment()['PATH']}"
+
+    def test_a_leaving_member_may_miss_polls(self) -> None:
+        one = lab.Lab("-size=1", "-workers=0")
+        self.addCleanup(one.close)
+        agent = max(swarm.processes_with("cmdline", f"\0run\0-root={one.nodes()['etcd-1']['disk']}"))
+        os.kill(agent, signal.SIGSTOP)
+        one.until("the agent misses a poll", lambda status: status["nodes"][0]["health"] is None)
+        one.run("replace", "etcd-1")
+        one.until("its successor responds", lambda status: any(each["health"] for each in status["nodes"]))
+        self.assertEqual(one.nodes()["etcd-1"]["state"], "leaving")
+        os.kill(agent, signal.SIGCONT)
+        one.until(
+            "the successor is the only member",
+            lambda status: [(each["name"], each["state"]) for each in status["nodes"]] == [("etcd-2", "well")],
+            300,
+        )
 
     def test_a_lab_waits_for_a_slow_emulator(self) -> None:
         one = lab.Lab()
