@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/apps/tasks/closed_ports.h"
 #include "node/docker/labels.h"
 
 namespace terrace::node {
@@ -32,15 +31,18 @@ std::map<std::string, PublicPorts> public_ports(const Routes& routes) {
 
 }  // namespace
 
-Task<Result<std::string>> PortCheck::read_sockets(std::string container) {
+Task<Result<PortCheck::Listeners>> PortCheck::read_listeners(std::string container) {
   const std::string path = "/containers/" + container + "/json";
   const DockerEngine::Response inspected = co_await docker_.get(path);
+  if (!inspected.ok() && inspected.error().kind == DockerError::kRejected) co_return Listeners();
   if (!inspected.ok()) co_return Failure{inspected.error().message};
   const std::string table = fmt::format("/proc/{}/net/tcp", number_at(object_at(*inspected, "State"), "Pid"));
   const Result<std::string, FileError> ipv6 = files_.read(table + "6");  // missing if the kernel has no IPv6
   const Result<std::string, FileError> ipv4 = files_.read(table);
+  if (!ipv4.ok() && ipv4.error().not_found()) co_return Listeners();
   if (!ipv4.ok()) co_return Failure{ipv4.error().message};
-  co_return *ipv4 + (ipv6.ok() ? *ipv6 : "");
+  if (!ipv6.ok() && !ipv6.error().not_found()) co_return Failure{ipv6.error().message};
+  co_return Listeners(parse_listeners(*ipv4 + (ipv6.ok() ? *ipv6 : "")));
 }
 
 Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration now) {
@@ -54,26 +56,25 @@ Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration n
   const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response containers = co_await docker_.get(path);
   if (!containers.ok()) co_return Failure{containers.error().message};
-  std::set<std::pair<std::string, int>> open;
+  std::map<std::string, std::set<int>> open;
   for (const nlohmann::json& container : *containers) {
     const auto service = services.find(text_at(object_at(container, "Labels"), kServiceNameLabel));
     if (service == services.end()) continue;
     const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
+    if (const auto known = open_.find(task); known != open_.end() && known->second == service->second.ports) {
+      open.insert(*known);
+      continue;
+    }
+    const Result<Listeners> listeners = co_await read_listeners(text_at(container, "Id"));
+    if (!listeners.ok()) co_return Failure{listeners.error()};
+    if (!*listeners) continue;
     const nlohmann::json& networks = object_at(object_at(container, "NetworkSettings"), "Networks");
     const std::string address = text_at(object_at(networks, service->second.network.c_str()), "IPAddress");
     for (const int port : service->second.ports) {
-      std::string cause;
-      if (!open_.contains({task, port})) {
-        const Result<std::string> sockets = co_await read_sockets(text_at(container, "Id"));
-        if (!sockets.ok()) break;
-        cause = closed_port_cause(parse_listeners(*sockets), address, port);
-      }
-      if (cause.empty()) {
-        open.emplace(task, port);
-      } else {
+      if (std::string cause = closed_port_cause(**listeners, address, port); !cause.empty())
         causes.emplace(task, std::move(cause));
-      }
     }
+    if (!causes.contains(task)) open.emplace(task, service->second.ports);
   }
   open_ = std::move(open);
   co_return causes;

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
-#include <utility>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/file_system.h"
+#include "node/apps/tasks/closed_ports.h"
 #include "node/proxy/routes.h"
 #include "node/swarm/docker_engine.h"
 
@@ -23,13 +25,14 @@ class PortCheck {
   Task<Result<Causes>> find_closed(Routes routes, Duration now);
 
  private:
-  // Fails if the container has just ended.
-  Task<Result<std::string>> read_sockets(std::string container);
+  using Listeners = std::optional<std::vector<ListeningSocket>>;  // nullopt if the container has just ended
+
+  Task<Result<Listeners>> read_listeners(std::string container);
 
   DockerEngine& docker_;
   FileSystem& files_;
-  std::set<std::pair<std::string, int>> open_;  // tasks and ports
-  Duration forget_at_{0};                       // when those are checked again
+  std::map<std::string, std::set<int>> open_;  // the ports of each task that listens on all of them
+  Duration forget_at_{0};                      // when those are checked again
 };
 
 }  // namespace terrace::node

@@ -1,0 +1,83 @@
+// Tests what a worker reads from Docker and /proc to find closed ports.
+#include "node/apps/port_check.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/curl_network.h"
+#include "node/docker/labels.h"
+#include "support/memory_file_system.h"
+#include "support/scripted_network.h"
+
+namespace terrace::node::port_check_test {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+using testing::Key;
+
+// The task "t" of shop_web, whose process has the ID 7, and listens on the ports 80 and 81.
+class PortCheckOfOneTask : public testing::Test {
+ protected:
+  PortCheckOfOneTask() {
+    network_.otherwise([this](const HttpRequest& request) { return respond(request); });
+    files_.put("/proc/7/net/tcp", "0: 00000000:0050 00000000:0000 0A 0\n1: 00000000:0051 00000000:0000 0A 0\n");
+  }
+
+  HttpResult respond(const HttpRequest& request) {
+    if (request.url.ends_with("/_ping")) return HttpResponse{200, {}, ""};
+    if (!request.url.ends_with("/containers/c/json")) {
+      const nlohmann::json labels = {{kTaskIdLabel, "t"}, {kServiceNameLabel, "shop_web"}};
+      request.on_body(nlohmann::json::array({{{"Id", "c"}, {"Labels", labels}}}).dump());
+      return HttpResponse{200, {}, ""};
+    }
+    ++inspections_;
+    if (!inspection_status_) return Failure(NetworkError{"timeout", true, false});
+    if (*inspection_status_ == 200) request.on_body(R"({"State": {"Pid": 7}})");
+    return HttpResponse{*inspection_status_, {}, ""};
+  }
+
+  Result<PortCheck::Causes> find_closed(const std::vector<int>& ports, int second) {
+    Routes routes;
+    for (const int port : ports) routes["host" + std::to_string(port)] = {"shop", {{"web", port}}};
+    return loop_.run(check_.find_closed(routes, std::chrono::seconds(second)));
+  }
+
+  std::optional<int> inspection_status_ = 200;  // nullopt for no response
+  int inspections_ = 0;
+  SystemClock clock_;
+  Loop loop_{clock_, nullptr};
+  CurlNetwork readiness_{loop_, {}};
+  SystemProcesses processes_{readiness_};
+  test::ScriptedNetwork network_;
+  test::MemoryFileSystem files_;
+  DockerEngine docker_{network_, processes_, "/run/docker.sock"};
+  PortCheck check_{docker_, files_};
+};
+
+TEST_F(PortCheckOfOneTask, ReadsOpenPortsOnceInHalfAMinute) {
+  EXPECT_THAT(*find_closed({80, 81}, 0), IsEmpty());
+  files_.put("/proc/7/net/tcp", "");
+  EXPECT_THAT(*find_closed({80, 81}, 29), IsEmpty());
+  EXPECT_EQ(inspections_, 1);
+  EXPECT_THAT(*find_closed({80, 81}, 30), ElementsAre(Key("t")));
+}
+
+TEST_F(PortCheckOfOneTask, ChecksANewPortAtOnce) {
+  EXPECT_THAT(*find_closed({80}, 0), IsEmpty());
+  EXPECT_THAT(*find_closed({80, 82}, 1), ElementsAre(Key("t")));
+}
+
+TEST_F(PortCheckOfOneTask, LeavesOutAContainerThatHasEnded) {
+  inspection_status_ = 404;
+  EXPECT_THAT(*find_closed({82}, 0), IsEmpty());
+  inspection_status_ = 200;
+  ASSERT_TRUE(files_.remove("/proc/7/net/tcp").ok());
+  EXPECT_THAT(*find_closed({82}, 1), IsEmpty());
+}
+
+TEST_F(PortCheckOfOneTask, FailsIfItCannotTell) {
+  inspection_status_.reset();
+  EXPECT_FALSE(find_closed({82}, 0).ok());
+}
+
+}  // namespace terrace::node::port_check_test
