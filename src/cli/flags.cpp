@@ -56,6 +56,10 @@ std::string placed(const std::string& kind, const std::string& value) {
   return !is_path || g_origin.empty() || value.empty() || value == "-" ? value : join_path(g_origin, value);
 }
 
+bool is_assignment(const std::string& kind) {
+  return kind == "NAME=VALUE" || kind == "'NAME=VALUE'";
+}
+
 // The flags of docker compose that have another name here.
 constexpr std::pair<std::string_view, std::string_view> kDockerFlags[] = {
     {"d", "detach"}, {"f", "follow"},          {"file", "f"},         {"n", "tail"},
@@ -193,12 +197,22 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
     }
     if (value->empty() && !flag->may_be_empty)
       return Failure{fmt::format("the value of -{} is empty. {}", name, kUnsetVariable)};
+    // In "-var pw SECRET", any other error would repeat the value.
+    const bool lacks_value = is_assignment(flag->value) && value->find('=') == std::string::npos;
+    if (lacks_value && at + 1 < arguments.size() && !names_flag(arguments[at + 1]))
+      return Failure{fmt::format("-{0} has no equals sign. Write -{0} NAME=VALUE as one argument.", name)};
     if (!flag->set(placed(flag->value, *value)))
       return Failure{fmt::format("invalid value \"{}\" for flag -{}: parse error{}", *value, name,
                                  flag->value == "DURATION" ? ". Use a number with a unit, such as 5s or 10m" : "")};
   }
   TRY(check_assignments(names));
   return names;
+}
+
+bool Flags::names_flag(const std::string& argument) const {
+  static const RE2 kFlag("^--?([^=]+)");
+  std::string name;
+  return RE2::PartialMatch(argument, kFlag, &name) && std::ranges::count(flags_, name, &Flag::name) > 0;
 }
 
 // Finds the b=2 of "-var a=1 b=2". The command would take it for a stack or a folder, and repeat it in its error.

@@ -86,6 +86,7 @@ class Flags {
     bool may_be_empty = false;
   };
   Flags& add(Flag flag);
+  bool names_flag(const std::string& argument) const;
   Status<std::string> check_assignments(const Arguments& names) const;
 
   std::string usage_;

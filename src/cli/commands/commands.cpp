@@ -12,6 +12,7 @@
 #include "hcl/scanner.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -269,6 +270,8 @@ bool enter_cluster(Context& context, const Command& command, const Arguments& ar
     if (command.name == "console" || command.name == "import")
       line += fmt::format(" -var-file=../../{}", cluster::kValuesFile);
     for (const std::string& argument : arguments) line += " " + argument;
+    static const RE2 kSplitAssignment(R"((?s) --?var[= ][^= ]*( .*)?$)", RE2::Latin1);  // a secret may follow
+    RE2::Replace(&line, kSplitAssignment, " -var NAME=VALUE");
     return context.refuse("This command works on one stack",
                           fmt::format("Choose the stack with -chdir. For example:\n\n  terrace -chdir=stacks/{} "
                                       "{}\n\nThe stacks are: {}.",

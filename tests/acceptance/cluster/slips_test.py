@@ -70,13 +70,15 @@ class Slips(unittest.TestCase):
             with self.subTest(line):
                 self.error(line, code)
 
-    def test_a_second_assignment_without_its_flag_in_every_command(self) -> None:
+    def test_an_assignment_without_its_flag_or_its_equals_sign_in_every_command(self) -> None:
         pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
         found = [(name, flag) for name, text in pages for flag in re.findall(r"(?m)^  (-\S+?)=\S*NAME=VALUE", text)]
         self.assertGreater(len(found), 10)
         for name, flag in found:
             with self.subTest(name):
                 self.error(f"{name} {flag} a=1 b={SECRET}")
+                for value in () if flag == "-backend-config" else (SECRET, f"{SECRET}==", f"-{SECRET}", f"={SECRET}"):
+                    self.assertIn("NAME=VALUE", self.error(f"{name} {flag} a {value}"))
 
     def test_a_command_of_another_level_or_of_compose(self) -> None:
         for line, code, meant in (
