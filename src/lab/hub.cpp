@@ -347,7 +347,7 @@ struct Hub::Impl {
       } else if (!kept.leaves_until) {
         if (effects_.files.exists(folder_of(id) + "/draining")) continue;  // load_balancers.py
         const Result<Duration> timeout = co_await hook_patience(node.instance());
-        warnings_.check("reading the lifecycle hook of " + id, timeout.ok() ? Status<>() : Failure{timeout.error()});
+        warnings_.check("reading the lifecycle hook of " + id, timeout);
         if (!timeout.ok()) continue;  // the next poll tries again
         kept.hook_timeout = *timeout;
         kept.leaves_until = now + kept.hook_timeout;
