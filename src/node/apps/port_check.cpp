@@ -34,7 +34,7 @@ std::map<std::string, PublicPorts> public_ports(const Routes& routes) {
 Task<Result<PortCheck::Listeners>> PortCheck::read_listeners(std::string container) {
   const std::string path = "/containers/" + container + "/json";
   const DockerEngine::Response inspected = co_await docker_.get(path);
-  if (!inspected.ok() && inspected.error().kind == DockerError::kRejected) co_return Listeners();
+  if (!inspected.ok() && inspected.error().status == 404) co_return Listeners();
   if (!inspected.ok()) co_return Failure{inspected.error().message};
   const std::string table = fmt::format("/proc/{}/net/tcp", number_at(object_at(*inspected, "State"), "Pid"));
   const Result<std::string, FileError> ipv6 = files_.read(table + "6");  // missing if the kernel has no IPv6

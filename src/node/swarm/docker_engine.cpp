@@ -83,7 +83,7 @@ Task<Result<std::string, DockerError>> DockerEngine::send(std::string method, st
   if (response->status / 100 == 2) co_return content;
   std::string message = text_at(checked_json(response->body), "message");
   if (message.empty()) message = fmt::format("status {} to {} {}", response->status, method, path);
-  co_return Failure{DockerError{DockerError::kRejected, std::move(message)}};
+  co_return Failure{DockerError{DockerError::kRejected, std::move(message), response->status}};
 }
 
 Task<DockerEngine::Response> DockerEngine::call(std::string method, std::string path, Json body,

@@ -24,6 +24,7 @@ struct DockerError {
   };
   Kind kind = kRejected;
   std::string message;  // Docker's own, if it sent one
+  int status = 0;       // of the API's response
 
   // Returns the line with the cause. A command prints its progress before it, and may refer to `--help` after it.
   std::string last_line() const;

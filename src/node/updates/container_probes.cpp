@@ -69,7 +69,7 @@ Task<Result<std::string>> DockerProbes::sandbox_in(Json network) {
     paths.push_back("/containers/" + id + "/json");
   for (const std::string& path : paths) {
     const DockerEngine::Response container = co_await docker_.get(path);  // fails for Docker's own endpoints
-    if (!container.ok() && container.error().kind != DockerError::kRejected)
+    if (!container.ok() && container.error().status != 404)
       co_return Failure{"Docker does not describe its containers: " + container.error().message};
     const std::string key = container.ok() ? text_at(object_at(*container, "NetworkSettings"), "SandboxKey") : "";
     if (!key.empty()) co_return key.substr(key.rfind('/') + 1);

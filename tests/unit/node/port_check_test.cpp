@@ -78,6 +78,8 @@ TEST_F(PortCheckOfOneTask, LeavesOutAContainerThatHasEnded) {
 TEST_F(PortCheckOfOneTask, FailsIfItCannotTell) {
   inspection_status_.reset();
   EXPECT_FALSE(find_closed({82}, 0).ok());
+  inspection_status_ = 500;
+  EXPECT_FALSE(find_closed({82}, 1).ok());
 }
 
 }  // namespace terrace::node::port_check_test
