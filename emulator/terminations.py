@@ -3,10 +3,12 @@
 moto drops an instance from its group at once. AWS lists it as Terminating:Wait until its lifecycle hook ends, and a new
 member of etcd finds the old one only in that list. The lab decides when the hook ends: NODES/INSTANCE/exists is there
 for as long as the instance has a node. NODES/INSTANCE/heartbeats counts the heartbeats that have extended the hook.
+NODES/INSTANCE/completed appears when an agent has completed it.
 While NODES/INSTANCE/draining exists, a load balancer is deregistering the instance, and its hook has not begun.
 With NODES/INSTANCE/leaves-address, the instance that replaces it gets its address, which moto never does by itself."""
 
 import collections
+import contextlib
 import pathlib
 from typing import Any
 
@@ -53,6 +55,8 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
     def complete_lifecycle_action(response: Any) -> Any:
         if is_draining(instance := response._get_param("InstanceId")):
             raise ValidationError(f"No active Lifecycle Action found with instance ID {instance}")
+        with contextlib.suppress(FileNotFoundError):  # the node has ended
+            (nodes / instance / "completed").touch()
         return EmptyResult()
 
     @around(AutoScalingResponse, "create_auto_scaling_group")

@@ -19,7 +19,6 @@
 #include "lab/wires.h"
 #include "node/runtime/journal.h"
 #include "node/runtime/no_processes.h"
-#include "node/runtime/reason.h"
 #include "node/runtime/supervisor.h"
 #include "node/runtime/warn_once.h"
 
@@ -62,22 +61,13 @@ std::unique_ptr<Machine> make_machine(const Placement& place, const NodeOptions&
   return std::make_unique<Node>(place, options);
 }
 
-std::string etcd_text(const Machine& node, const char* key) {
-  if (!node.health() || !node.health()->contains("etcd")) return {};
-  return text_at((*node.health())["etcd"], key);
-}
-
-// Whether it has nothing left to do before its end: a node of etcd says so when it has completed its lifecycle hook,
-// others when their containers run elsewhere.
-bool has_left(const ManagedNode& kept, Duration now) {
+// Whether it has nothing left to do before its end: a node of etcd has completed its lifecycle hook, and the containers
+// of others run elsewhere.
+bool has_left(const ManagedNode& kept, bool completed_hook, Duration now) {
   Machine& node = *kept.machine;
   if (!node.health()) return !node.up() || !kept.responded_at || now - *kept.responded_at >= kAgentPatience;
-  const bool has_containers = node.health()->contains("containers");
-  if (has_containers && node.instance().role != "etcd") return flag_at((*node.health())["containers"], "empty");
-  const std::string action = etcd_text(node, "action");
-  const bool stopped = (action == "stop" || action == "wait") &&
-                       node::reason_in(object_at(*node.health(), "etcd")) == node::Reason::kTerminating;
-  return node.instance().role != "etcd" || stopped;
+  if (node.instance().role == "etcd") return completed_hook;
+  return !node.health()->contains("containers") || flag_at((*node.health())["containers"], "empty");
 }
 
 }  // namespace
@@ -353,7 +343,8 @@ struct Hub::Impl {
         kept.leaves_until = now + kept.hook_timeout;
         node.announce_termination();
         events_.add(node.name() + " is being terminated by its group");
-      } else if (has_left(kept, now) || now >= *kept.leaves_until) {
+      } else if (has_left(kept, effects_.files.exists(folder_of(id) + "/completed"), now) ||
+                 now >= *kept.leaves_until) {
         over.push_back(id);
       }
     }
