@@ -165,6 +165,7 @@ def main():
     tuning.cache_lookups()
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
+    tuning.find_instances_without_copies()
     tuning.cache_attribute_names()
     tuning.cache_xml()
     keep_policies()

@@ -246,7 +246,9 @@ def fits(text, patterns, variables):
     for pattern in listed(patterns):
         for name, value in variables.items():
             pattern = pattern.replace("${" + name + "}", value)
-        if fnmatch.fnmatchcase(text, pattern.replace("[", "[[]")):
+        # Most patterns differ before their first wildcard, and fnmatch would compile each in every fork.
+        prefix = pattern.partition("*")[0].partition("?")[0]
+        if text.startswith(prefix) and fnmatch.fnmatchcase(text, pattern.replace("[", "[[]")):
             return True
     return False
 

@@ -9,6 +9,7 @@ import botocore.utils
 from moto import backends
 from moto.core import errors, responses, serialize, utils
 from moto.ec2.models.core import TaggedEC2Resource
+from moto.ec2.models.instances import InstanceBackend
 from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
 from moto.moto_server import werkzeug_app
 from moto.s3.models import FakeKey
@@ -80,6 +81,18 @@ def find_tags_by_id() -> None:
         return [owner | {"key": key, "value": value} for key, value in tags.items()]
 
     TaggedEC2Resource.get_tags = get_tags
+
+
+def find_instances_without_copies() -> None:
+    """To find one instance, moto copies all reservations."""
+
+    @around(InstanceBackend, "get_instance")
+    def get_instance(original: Any, backend: Any, instance_id: str) -> Any:
+        for reservation in backend.reservations.values():
+            for instance in reservation.instances:
+                if instance.id == instance_id:
+                    return instance
+        return original(backend, instance_id)
 
 
 def cache_attribute_names() -> None:

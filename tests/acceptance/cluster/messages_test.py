@@ -64,11 +64,13 @@ def texts() -> Iterator[tuple[str, str]]:
 
 class Messages(unittest.TestCase):
     manual: str
+    names: str  # of the commands, as alternatives of a pattern
 
     @classmethod
     def setUpClass(cls) -> None:
         reference = [sys.executable, str(world.ROOT / "tools/reference"), "commands", os.environ["TERRACE"]]
         cls.manual = subprocess.run(reference, capture_output=True, text=True, check=True).stdout
+        cls.names = "|".join(re.findall(r"^## (\S+)$", cls.manual, re.M))
 
     def setUp(self) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="terrace-")))
@@ -76,9 +78,8 @@ class Messages(unittest.TestCase):
 
     def commands_in(self, text: str) -> list[str]:
         """Finds terrace's commands, and whatever else the reader is told to run."""
-        names = "|".join(re.findall(r"^## (\S+)$", self.manual, re.M))
         quoted = r'"((?:terrace|aws|docker) [^"]+)"|\b(?:[Rr]un|with|then) "([a-z][a-z-]* [^"]+)"'
-        bare = rf": ((?:sudo )?terrace (?:{names})\b.*)"
+        bare = rf": ((?:sudo )?terrace (?:{self.names})\b.*)"
         return ["".join(groups) for groups in re.findall(f"{quoted}|{bare}", text)]
 
     def wrapped(self, text: str, columns: int) -> str:

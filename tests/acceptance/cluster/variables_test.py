@@ -45,6 +45,11 @@ def declarations() -> dict[str, dict[str, str]]:
 
 
 DECLARED = declarations()
+STATE_READERS = {
+    (path.parent.name, stack)
+    for path in STACKS.glob("*/*.tf")
+    for stack in re.findall(r"/([\w-]+)/terraform\.tfstate", path.read_text())
+}
 
 
 def documented(name: str) -> str:
@@ -57,8 +62,7 @@ def concerned(name: str) -> list[str]:
     """Returns the stacks that declare a variable, or read the state of one that is concerned."""
     found = set(DECLARED[name])
     for _ in cluster.ALL:
-        read = re.compile(rf"/({'|'.join(found)})/terraform\.tfstate")
-        found |= {path.parent.name for path in STACKS.glob("*/*.tf") if read.search(path.read_text())}
+        found |= {reader for reader, stack in STATE_READERS if stack in found}
     return sorted(found)
 
 
