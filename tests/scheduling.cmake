@@ -1,7 +1,8 @@
 # One ctest run has all tests. A test takes slots of one of three pools, so that tests which wait run next to tests
 # which compute:
 #
-#   labs       clusters with real etcd and Docker. They burn processor time for as long as they live, so few run at once
+#   labs       clusters with real etcd and Docker. They burn processor time for as long as they live. If they slow each
+#              other down, they live longer and cost more, so one runs for each processor
 #   waiting    tests that mostly wait for timers
 #   computing  all others. They have a lower priority, so that they do not delay those timers
 #
@@ -10,8 +11,11 @@ cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
 if("$ENV{JOBS}" MATCHES "^[1-9][0-9]*$")
   set(processors $ENV{JOBS})
 endif()
-math(EXPR lab_slots "(3 * ${processors} + 1) / 2")
-math(EXPR waiting_slots "2 * ${processors}")
+set(lab_slots ${processors})
+if(lab_slots LESS 2)
+  set(lab_slots 2) # a lab in QEMU takes two
+endif()
+math(EXPR waiting_slots "(3 * ${processors} + 1) / 2")
 math(EXPR computing_slots "${processors} + 1")
 set(CTEST_RESOURCE_SPEC_FILE ${PROJECT_BINARY_DIR}/test_slots.json PARENT_SCOPE)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/test_slots.json CONTENT [[

@@ -1,15 +1,9 @@
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME platform/files COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/files_test.py)
-add_test(NAME platform/units COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/units_test.py)
-add_test(NAME platform/makefile COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/makefile_test.py)
-if(TARGET terrace)
-  add_test(NAME platform/terrace COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/engine_test.py $<TARGET_FILE:terrace>)
-  add_test(NAME platform/docs COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/docs_test.py)
-  set_tests_properties(platform/docs PROPERTIES ENVIRONMENT "TERRACE=$<TARGET_FILE:terrace>;BUILD=${PROJECT_BINARY_DIR}")
-  add_test(NAME platform/cluster COMMAND ${PROJECT_SOURCE_DIR}/.venv/bin/python ${CMAKE_CURRENT_LIST_DIR}/cluster_test.py)
-  set_tests_properties(platform/cluster PROPERTIES ENVIRONMENT
-    "TERRACE=$<TARGET_FILE:terrace>;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness:${PROJECT_SOURCE_DIR}")
-endif()
-# The same expectations of stock Terraform: they are its answers.
-add_test(NAME platform/terraform COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/engine_test.py terraform)
-set_tests_properties(platform/terraform PROPERTIES SKIP_RETURN_CODE 77)
+# Tests of the platform's files. Each NAME_test.py here is the test platform/NAME.
+foreach(name files units makefile docs cluster)
+  terrace_test(platform/${name} computing 10 ${python} ${CMAKE_CURRENT_LIST_DIR}/${name}_test.py)
+endforeach()
+set_property(TEST platform/docs APPEND PROPERTY ENVIRONMENT BUILD=${PROJECT_BINARY_DIR})
+
+# engine_test.py has the same expectations of terrace and of stock Terraform: they are its answers.
+terrace_test(platform/terrace computing 10 ${python} ${CMAKE_CURRENT_LIST_DIR}/engine_test.py $<TARGET_FILE:terrace>)
+terrace_test(platform/terraform computing 300 ${python} ${CMAKE_CURRENT_LIST_DIR}/engine_test.py terraform)
