@@ -56,8 +56,11 @@ std::string placed(const std::string& kind, const std::string& value) {
   return !is_path || g_origin.empty() || value.empty() || value == "-" ? value : join_path(g_origin, value);
 }
 
-bool is_assignment(const std::string& kind) {
-  return kind == "NAME=VALUE" || kind == "'NAME=VALUE'";
+// Whether `text` is only the NAME of an assignment. Where it may be a file too, only the names of secrets count.
+bool lacks_value(const std::string& kind, const std::string& text) {
+  static const RE2 kSecretName("[a-z_]*(key|password|pem|token)");
+  if (kind == "FILE|NAME=VALUE") return RE2::FullMatch(text, kSecretName);
+  return (kind == "NAME=VALUE" || kind == "'NAME=VALUE'") && text.find('=') == std::string::npos;
 }
 
 // The flags of docker compose that have another name here.
@@ -198,8 +201,7 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
     if (value->empty() && !flag->may_be_empty)
       return Failure{fmt::format("the value of -{} is empty. {}", name, kUnsetVariable)};
     // In "-var pw SECRET", any other error would repeat the value.
-    const bool lacks_value = is_assignment(flag->value) && value->find('=') == std::string::npos;
-    if (lacks_value && at + 1 < arguments.size() && !names_flag(arguments[at + 1]))
+    if (lacks_value(flag->value, *value) && at + 1 < arguments.size() && !names_flag(arguments[at + 1]))
       return Failure{fmt::format("-{0} has no equals sign. Write -{0} NAME=VALUE as one argument.", name)};
     if (!flag->set(placed(flag->value, *value)))
       return Failure{fmt::format("invalid value \"{}\" for flag -{}: parse error{}", *value, name,

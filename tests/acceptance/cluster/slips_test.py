@@ -77,8 +77,9 @@ class Slips(unittest.TestCase):
         for name, flag in found:
             with self.subTest(name):
                 self.error(f"{name} {flag} a=1 b={SECRET}")
-                for value in () if flag == "-backend-config" else (SECRET, f"{SECRET}==", f"-{SECRET}", f"={SECRET}"):
-                    self.assertIn("NAME=VALUE", self.error(f"{name} {flag} a {value}"))
+                for value in SECRET, f"{SECRET}==", f"-{SECRET}", f"={SECRET}":
+                    for key in ("secret_key", "password", "token") if flag == "-backend-config" else ("a",):
+                        self.assertIn("NAME=VALUE", self.error(f"{name} {flag} {key} {value}"))
 
     def test_a_command_of_another_level_or_of_compose(self) -> None:
         for line, code, meant in (
