@@ -13,7 +13,8 @@ std::string without_url_passwords(std::string message);
 std::string without_variable_values(std::string message);
 
 // Returns "name=..." for each assignment among a command's arguments, also one that follows a flag, as in -var=a=b.
-// Also hides the query of a URL among them, and a password with spaces.
+// Also hides the query of a URL among them, a password with spaces, and the value of an assignment that is split in
+// the wrong place, as in "-var pw= VALUE".
 std::string without_typed_values(std::string message, const std::vector<std::string>& arguments);
 
 }  // namespace terrace

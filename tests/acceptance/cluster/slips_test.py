@@ -81,6 +81,25 @@ class Slips(unittest.TestCase):
                     for key in ("secret_key", "password", "token") if flag == "-backend-config" else ("a",):
                         self.assertIn("NAME=VALUE", self.error(f"{name} {flag} {key} {value}"))
 
+    def test_an_assignment_that_is_split_in_the_wrong_place(self) -> None:
+        key = f"{SECRET}AAAAbbbbCCCCdddd0000="  # in Base64
+        commands = ["plan -var", "validate -var", "up -var", "apps check -set", "-chdir=stacks/vpc apply -var"]
+        for command in *commands, "init -backend-config":
+            for text in f"pw= {SECRET}", f"'pw {SECRET}=='", f"'pw: {SECRET}='", f"{SECRET}x==", key:
+                for line in f"{command} {text}", f"{command}={text}":
+                    with self.subTest(line):
+                        self.assertNotIn(SECRET, self.made.terrace(*shlex.split(line), expect=None))
+        self.error(f"plan '-var pw {SECRET}'")
+        self.assertIn("worker", self.error("plan -var pw= worker nothing"))
+
+    def test_a_setting_of_the_backend_that_is_taken_for_a_file(self) -> None:
+        folder = self.made.directory.parent / "plain"
+        folder.mkdir()
+        (folder / "main.tf").write_text('terraform {\n  backend "http" {}\n}\n')
+        for text in f"password {SECRET}", f"password: {SECRET}", f"password:{SECRET}", f"password {SECRET}==":
+            with self.subTest(text):
+                self.assertIn("password", self.error(f"-chdir={folder} init -backend-config '{text}'"))
+
     def test_a_command_of_another_level_or_of_compose(self) -> None:
         for line, code, meant in (
             ("deploy", 1, "apps deploy"),
