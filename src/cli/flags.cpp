@@ -58,7 +58,7 @@ std::string placed(const std::string& kind, const std::string& value) {
 
 // Whether `text` is only the NAME of an assignment. Where it may be a file too, only the names of secrets count.
 bool lacks_value(const std::string& kind, const std::string& text) {
-  static const RE2 kSecretName("[a-z_]*(key|password|pem|token)");
+  static const RE2 kSecretName("([a-z_]+_)?(key|password|pem|token)");
   if (kind == "FILE|NAME=VALUE") return RE2::FullMatch(text, kSecretName);
   return (kind == "NAME=VALUE" || kind == "'NAME=VALUE'") && text.find('=') == std::string::npos;
 }
