@@ -101,14 +101,14 @@ esac
 printf 'CURRENT_OP=UPDATE_STATUS_UPDATED_NEED_REBOOT\nNEW_VERSION=%s\n' "$VERSION_ID"
 )";
 
-// Flatcar's tools for the priorities of its two partitions, under three names.
+// Flatcar's tools for the priorities of its two partitions, under three names. The disk is NVMe, as on EC2.
 constexpr const char* kPartitionTools = R"(#!/bin/sh
 cd "{}" || exit
 case "$(basename "$0") $*" in
   "flatcar-setgoodroot ") touch update-kept-out ;;
-  "rootdev -s /usr") echo /dev/xvda3 ;;
-  "cgpt find -t flatcar-usr") printf '/dev/xvda3\n/dev/xvda4\n' ;;
-  "cgpt prioritize /dev/xvda4") rm -f update-kept-out ;;
+  "rootdev -s /usr") echo /dev/nvme0n1p3 ;;
+  "cgpt find -n -t flatcar-usr /dev/nvme0n1") printf '3\n4\n' ;;
+  "cgpt prioritize -i 4 /dev/nvme0n1") rm -f update-kept-out ;;
   *) exit 1 ;;
 esac
 )";

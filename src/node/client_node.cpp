@@ -42,7 +42,7 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
               monitor.system(),
               [this] { return members_.reached() ? containers_.trouble_after_reboot() : "It does not reach etcd"; },
               [] { return always(); }, [this] { return containers_.may_reboot(!monitor_.system().target().empty()); },
-              [this] { containers_.end_trial(); }},
+              [this] { containers_.end_trial(); }, [this] { containers_.end_drain(); }},
           settings.role, settings.instance, static_cast<size_t>(settings.reboot_places), window_of(settings)),
       certified_(effects.loop),
       stopped_(effects.loop) {}

@@ -57,6 +57,7 @@ class Containers final : public Reporter {
   // Returns what does not work again since that reboot, or an empty string.
   std::string trouble_after_reboot() const;
   void end_trial() { trial_.end(); }
+  void end_drain() { reboot_requested_.reset(); }
   // Returns one line about what the proxy can't do, or an empty string.
   std::string proxy_problem() const { return proxy_ ? proxy_->problem() : ""; }
   // The same about the AWS roles of tasks.

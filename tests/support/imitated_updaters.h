@@ -100,6 +100,7 @@ class ImitatedFlatcar final : public ImitatedSystem {
     wait(120, 720);
   }
 
+  std::string disk = "/dev/nvme1n1";
   std::string operation;
   std::string passive;         // the release on the other partition; empty while it is overwritten
   bool boots_passive = false;  // that partition has the higher priority
@@ -110,6 +111,8 @@ class ImitatedFlatcar final : public ImitatedSystem {
   static constexpr const char* kCompleted = "/run/update_engine_autoupdate_completed";
   static constexpr const char* kNeedsReboot = "UPDATED_NEED_REBOOT";
 
+  // The kernel's name of a partition.
+  std::string device(int number) const { return fmt::format("{}{}{}", disk, disk.back() <= '9' ? "p" : "", number); }
   // GRUB falls back from a release that does not boot.
   void start_release() override {
     if (std::exchange(boots_passive, false) && !passive.empty() && passive != unfinalizable) {
@@ -152,13 +155,19 @@ class ImitatedFlatcar final : public ImitatedSystem {
     }
   }
   std::optional<std::string> respond(const std::string& command) override {
-    const std::string own = runs_second_ ? "/dev/nvme1n1p4" : "/dev/nvme1n1p3";
-    const std::string other = runs_second_ ? "/dev/nvme1n1p3" : "/dev/nvme1n1p4";
-    if (command == "rootdev -s /usr") return own + "\n";
-    if (command == "cgpt find -t flatcar-usr") return "/dev/nvme1n1p3\n/dev/nvme1n1p4\n";
-    if (command == "flatcar-setgoodroot" || command == "cgpt prioritize " + own) {
+    // From seismograph 231f8b3: rootdev/main.c, cgpt/cgpt_find.c and cgpt/cmd_prioritize.c. cgpt puts no "p" between a
+    // disk and a number, unless the disk is an SD card. Without a disk, it searches all.
+    const int own = runs_second_ ? 4 : 3;
+    const auto prioritizes = [&](int number) {
+      return command == fmt::format("cgpt prioritize -i {} {}", number, disk) ||
+             command == "cgpt prioritize " + device(number);
+    };
+    if (command == "rootdev -s /usr") return device(own) + "\n";
+    if (command == "cgpt find -t flatcar-usr") return fmt::format("{0}3\n{0}4\n/dev/sdf3\n/dev/sdf4\n", disk);
+    if (command == "cgpt find -n -t flatcar-usr " + disk) return "3\n4\n";
+    if (command == "flatcar-setgoodroot" || prioritizes(own)) {
       boots_passive = false;
-    } else if (command == "cgpt prioritize " + other) {
+    } else if (prioritizes(runs_second_ ? 3 : 4)) {
       boots_passive = true;
     } else if (command == "update_engine_client -status") {
       return fmt::format("LAST_CHECKED_TIME={}\nPROGRESS=0.000000\nCURRENT_OP={}\nNEW_VERSION={}\nNEW_SIZE=0\n",

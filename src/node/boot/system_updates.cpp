@@ -1,5 +1,6 @@
 #include "node/boot/system_updates.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -108,6 +109,7 @@ Task<void> SystemUpdates::refresh() {
   if (has_marker_ && (has_phase(UpdaterStatus::kIdle) || (is_staged && is_marker_taken_))) is_requested_ = true;
   const bool may_have_installed = !is_requested_ || (has_fetched_ && has_phase(UpdaterStatus::kIdle));
   if (!is_rebooting() && (is_staged || (has_marker_ && may_have_installed))) co_await keep_out();
+  if (is_staged && must_restore_ && !staged_partition_) co_await find_partition();
 }
 
 void SystemUpdates::note_outcome(Tries& tries, const char* action, const Status<>& done) {
@@ -124,6 +126,13 @@ Task<void> SystemUpdates::keep_out() {
   note_outcome(keeping_out_, "keep the staged release out of its next boot", done);
   is_kept_out_ = done.ok();
   must_restore_ = must_restore_ || done.ok() || done.error().code != Error::kNotFound;
+}
+
+Task<void> SystemUpdates::find_partition() {
+  if (clock_.monotonic() < finding_.next) co_return;
+  const Result<Partition> found = co_await find_staged_partition(processes_);
+  if (found.ok()) staged_partition_ = *found;
+  note_outcome(finding_, "find the partition of the staged release", found.ok() ? Status<>() : Failure{found.error()});
 }
 
 // The file is for the next start of the agent.
@@ -195,7 +204,8 @@ bool SystemUpdates::refuses() const {
 std::string SystemUpdates::target() const {
   const bool is_offered = !has_zincati() || (is_asked() && !has_marker_);
   const bool may_boot = has_phase(UpdaterStatus::kStaged) && !is_outdated_ && unreadable_.empty() && !refuses();
-  return is_offered && may_boot ? versions_.update : "";
+  const bool can_boot = !must_restore_ || staged_partition_;
+  return is_offered && may_boot && can_boot ? versions_.update : "";
 }
 
 bool SystemUpdates::is_unclear() const {
@@ -204,7 +214,7 @@ bool SystemUpdates::is_unclear() const {
 }
 
 bool SystemUpdates::wants_reboot() const {
-  if (is_unclear() || clock_.monotonic() < turns_.next) return false;
+  if (is_unclear() || clock_.monotonic() < std::max(turns_.next, rebooting_.next)) return false;
   if (!target().empty()) return true;
   const bool boots_same = has_zincati() || !has_fetched_ || is_kept_out_;
   return is_requested_ && boots_same && attempts_.problem("").empty();
@@ -216,15 +226,24 @@ void SystemUpdates::note_missed_turn() {
 
 Task<Status<>> SystemUpdates::reboot() {
   const std::string release = target();
-  if (!has_zincati() && !is_rebooting()) {
+  const bool is_first = !is_rebooting();
+  if (!has_zincati() && is_first) {
     co_await read_updater();
+    if (!status_) note_outcome(turns_, "get ready for its reboot", Failure{"its updater gives no clear answer"});
     if (!wants_reboot() || target() != release) co_return Failure{"the updater's status has changed"};
   }
+  Status<> started = co_await start_reboot(release);
+  // A repetition can fail because the system is shutting down.
+  if (is_first) note_outcome(rebooting_, "reboot", started);
+  co_return started;
+}
+
+Task<Status<>> SystemUpdates::start_reboot(std::string release) {
   CO_TRY(attempts_.note(release));
   if (waits_for_zincati()) co_return Status<>();
-  if (!release.empty() && must_restore_) {
+  if (!release.empty() && must_restore_ && staged_partition_) {
     is_kept_out_ = false;
-    CO_TRY(co_await boot_staged_partition(processes_));
+    CO_TRY(co_await boot_partition(processes_, *staged_partition_));
     must_restore_ = false;
   }
   log_.write(LogLevel::kInfo, "rebooting");
@@ -241,7 +260,8 @@ std::string SystemUpdates::problem() const {
   if (problem.empty() && is_requested_) problem = attempts_.problem("");
   if (!problem.empty()) return problem;
   const bool has_reason = is_requested_ || !versions_.update.empty();
-  for (const Tries* each : {&keeping_out_, &discarding_, &turns_}) {
+  if (has_reason && rebooting_.failures > 0) return rebooting_.why;
+  for (const Tries* each : {&keeping_out_, &finding_, &discarding_, &turns_}) {
     if (has_reason && each->failures >= kQuickTries) return each->why;
   }
   if (has_reason && !unreadable_.empty()) return "It cannot tell whether it is pinned: " + unreadable_;

@@ -26,7 +26,8 @@ class SystemUpdates {
   // Takes what etcd says after a refresh: whether reboots are held, and the releases that have failed their trial.
   // Discards a staged release that the node refuses, or that has waited through a hold.
   Task<void> review(bool is_held, std::set<std::string> failed);
-  // Reboots into target(), or for an operator. If Zincati does that, only notes that it may.
+  // Reboots into target(), or for an operator. If Zincati does that, only notes that it may. After a failure the
+  // node wants no reboot for a while, so that it is not drained again and again.
   Task<Status<>> reboot();
   // The node has given its turn back, because it could not get ready in time.
   void note_missed_turn();
@@ -57,6 +58,8 @@ class SystemUpdates {
   Task<Result<UpdaterStatus>> ask_updater();
   Task<void> read_updater();
   Task<void> keep_out();
+  Task<void> find_partition();
+  Task<Status<>> start_reboot(std::string release);
   Task<void> discard();
   void note_outcome(Tries& tries, const char* action, const Status<>& done);
   void set_outdated(bool is_outdated);
@@ -91,14 +94,17 @@ class SystemUpdates {
   bool is_kept_out_ = false;   // the running partition has got the priority since the engine's status changed
   bool must_restore_ = false;  // the staged partition needs it back before a reboot into it
   bool has_fetched_ = false;   // the engine may have installed a release, even if it has restarted and forgotten that
+  std::optional<Partition> staged_partition_;
   bool was_held_ = false;
   bool is_outdated_;  // a hold came after the updater chose its release
   std::string discarded_;
   Duration discarded_at_{0};
 
   Tries keeping_out_{std::chrono::minutes(1)};
+  Tries finding_{std::chrono::minutes(1)};
   Tries discarding_{std::chrono::minutes(1)};
   Tries turns_{std::chrono::hours(1)};
+  Tries rebooting_{std::chrono::hours(6)};  // each failure has cost a drain
 };
 
 }  // namespace terrace::node

@@ -99,24 +99,28 @@ Task<Status<>> boot_running_partition(Processes& processes) {
   return run_commands(processes, {"flatcar-setgoodroot"});
 }
 
-Task<Status<>> boot_staged_partition(Processes& processes) {
+// cgpt's names of partitions are wrong on NVMe disks, so only its numbers count.
+Task<Result<Partition>> find_staged_partition(Processes& processes) {
+  static const RE2 kPartition(R"((/dev/\w+?)(?:(\d)p)?(\d+)\n)");
   std::vector<std::string> command = {"rootdev", "-s", "/usr"};
   const Result<std::string> running = co_await ask_program(processes, command);
   if (!running.ok()) co_return Failure{running.error()};
-  command = {"cgpt", "find", "-t", "flatcar-usr"};
+  std::string disk, last_digit, own;
+  if (!RE2::FullMatch(*running, kPartition, &disk, &last_digit, &own))
+    co_return Failure{"rootdev does not name the partition of /usr"};
+  disk += last_digit;
+  // Without the disk, cgpt would also search that of another Flatcar.
+  command = {"cgpt", "find", "-n", "-t", "flatcar-usr", disk};
   const Result<std::string> found = co_await ask_program(processes, command);
   if (!found.ok()) co_return Failure{found.error()};
-  // Another Flatcar's disk may be attached. USR-A and USR-B are neighbours, and differ in their last digit.
-  const std::string own(trim(*running));
-  std::vector<std::string> others;
-  for (const auto& each : split(*found, '\n')) {
-    if (!own.empty() && each != own && each.size() == own.size() && each.starts_with(own.substr(0, own.size() - 1)))
-      others.emplace_back(each);
-  }
-  if (others.size() != 1) co_return Failure{"cgpt does not find the partition of the staged release"};
-  command = {"cgpt", "prioritize", others.front()};
-  CO_TRY(co_await ask_program(processes, command));
-  co_return Status<>();
+  std::string first, second;
+  if (!RE2::FullMatch(*found, R"((\d+)\n(\d+)\n)", &first, &second) || (first == own) == (second == own))
+    co_return Failure{fmt::format("cgpt does not find two partitions for /usr on {}, with number {}", disk, own)};
+  co_return Partition{disk, first == own ? second : first};
+}
+
+Task<Status<>> boot_partition(Processes& processes, const Partition& partition) {
+  return run_commands(processes, {fmt::format("cgpt prioritize -i {} {}", partition.number, partition.disk)});
 }
 
 Task<Status<>> reset_update_engine(Processes& processes) {

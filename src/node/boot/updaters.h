@@ -29,10 +29,17 @@ Task<Result<UpdaterStatus>> read_update_engine(Processes& processes);
 Task<Result<UpdaterStatus>> read_staged_deployment(Processes& processes);
 Task<Result<UpdaterStatus>> read_zincati(Processes& processes);
 
+struct Partition {
+  std::string disk;  // "/dev/nvme0n1"
+  std::string number;
+};
+// Returns the one of Flatcar's two partitions that it does not run from. Changes nothing.
+Task<Result<Partition>> find_staged_partition(Processes& processes);
+
 // Flatcar boots the partition with the higher priority, which the update engine gives to the staged release. These
 // give it to the running release, and back. Fedora CoreOS boots a staged release only once Zincati has finalized it.
 Task<Status<>> boot_running_partition(Processes& processes);
-Task<Status<>> boot_staged_partition(Processes& processes);
+Task<Status<>> boot_partition(Processes& processes, const Partition& partition);
 
 // These make the updater forget its staged release, and fetch the newest. The first leaves the priorities as they are.
 Task<Status<>> reset_update_engine(Processes& processes);

@@ -221,7 +221,10 @@ Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t re
     parts_.log.write(LogLevel::kInfo, "it is this node's turn to reboot");
   } else if (step == RebootStep::kReboot) {
     took_place_ = false;  // if this reboot does not come, the next attempt needs the window
-    CO_TRY(co_await parts_.system.reboot());
+    Status<> started = co_await parts_.system.reboot();
+    // The place stays taken for now: a command that has failed may still have begun the reboot.
+    if (!started.ok() && !view.is_rebooting) parts_.end_drain();
+    co_return started;
   } else if (step == RebootStep::kFail) {
     mine->failure = one_line(parts_.trouble());
     parts_.log.write(LogLevel::kError, "this node stops the reboots of all others: " + mine->failure);

@@ -83,10 +83,11 @@ class RebootLock {
     Log& log;
     std::function<std::vector<std::string>()> endpoints;  // where etcd may be asked now
     SystemUpdates& system;
-    std::function<std::string()> trouble;    // returns why this node is not back from its reboot, or an empty string
-    std::function<Task<bool>()> group_well;  // whether the group can spare a node now
-    std::function<Task<bool>()> let_go;      // whether this one, whose turn it is, has nothing left to do
-    std::function<void()> released = [] {};  // called while this node has no place
+    std::function<std::string()> trouble;     // returns why this node is not back from its reboot, or an empty string
+    std::function<Task<bool>()> group_well;   // whether the group can spare a node now
+    std::function<Task<bool>()> let_go;       // whether this one, whose turn it is, has nothing left to do
+    std::function<void()> released = [] {};   // called while this node has no place
+    std::function<void()> end_drain = [] {};  // undoes let_go
   };
   RebootLock(const Parts& parts, std::string group, std::string instance, size_t places,
              std::optional<RebootWindow> window);

@@ -161,12 +161,15 @@ class RebootLockTest : public testing::Test {
                                   *system_,
                                   [this] { return trouble_; },
                                   [this] { return is_group_well(); },
-                                  [this] { return is_empty(); }};
+                                  [this] { return is_empty(); },
+                                  [] {},
+                                  [this] { is_draining_ = false; }};
     return RebootLock(parts, "etcd", "i-1", places, window);
   }
   Task<bool> is_group_well() { co_return group_well_; }
   Task<bool> is_empty() {
     ++drains_;
+    is_draining_ = true;
     co_return empty_;
   }
   // etcd has this node's entry from now on.
@@ -197,6 +200,7 @@ class RebootLockTest : public testing::Test {
   std::optional<SystemUpdates> system_;
   std::string trouble_;
   int drains_ = 0;
+  bool is_draining_ = false;
   bool group_well_ = true;
   bool empty_ = true;  // of tasks
 };
@@ -277,7 +281,6 @@ TEST_F(RebootLockTest, ATurnWithoutARebootEndsAndTheThirdIsAProblem) {
 
 TEST_F(RebootLockTest, ASecondAttemptNeedsTheWindow) {
   request_reboot();
-  flatcar_.failing = "systemctl reboot";
   const auto now = static_cast<std::time_t>(std::chrono::duration_cast<std::chrono::seconds>(clock_.wall()).count());
   std::tm local{};
   localtime_r(&now, &local);
@@ -288,6 +291,34 @@ TEST_F(RebootLockTest, ASecondAttemptNeedsTheWindow) {
   EXPECT_EQ(loop_.run(lock.step()), RebootStep::kReboot);
   loop_.run(wait(std::chrono::minutes(5)));
   EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
+}
+
+// The parameters are a command that fails, and how often that may drain the node.
+class FailingUpdateTest : public RebootLockTest, public testing::WithParamInterface<std::pair<std::string, int>> {};
+INSTANTIATE_TEST_SUITE_P(EachCommand, FailingUpdateTest,
+                         testing::Values(std::pair("rootdev", 0), std::pair("cgpt find", 0),
+                                         std::pair("cgpt prioritize", 1), std::pair("systemctl reboot", 1)));
+
+TEST_P(FailingUpdateTest, KeepsNoNodeDrainedAndIsAProblem) {
+  use(flatcar_);
+  flatcar_.channel = "2";
+  while (flatcar_.operation != "UPDATED_NEED_REBOOT") {
+    loop_.run(wait(std::chrono::seconds(30)));
+    flatcar_.tick();
+  }
+  flatcar_.failing = GetParam().first;
+  RebootLock lock = this->lock(1);
+  hold_place(boot_identity(*files_), "2");
+  RebootStep last = RebootStep::kNothing;
+  for (int look = 0; look < 120; ++look) {
+    last = loop_.run(lock.step());
+    ASSERT_FALSE(is_draining_) << look;
+    loop_.run(wait(std::chrono::seconds(5)));
+  }
+  EXPECT_EQ(drains_, GetParam().second);
+  EXPECT_EQ(last, RebootStep::kGiveBack);
+  EXPECT_FALSE(flatcar_.boots_passive) << "a power cut would start the release";
+  EXPECT_THAT(system_->problem(), HasSubstr(GetParam().first));
 }
 
 TEST_F(RebootLockTest, ACutAnswerOfEtcdIsNotAnEmptyLock) {

@@ -201,6 +201,19 @@ TEST_P(UpdateEngineTest, AnEngineThatRestartsAtAnyMomentGetsNoBadReleaseIn) {
   }
 }
 
+TEST_P(UpdateEngineTest, UpdatesBothPartitionsOfEachKindOfDisk) {
+  int release = 10;
+  for (const char* disk : {"/dev/nvme0n1", "/dev/nvme12n10", "/dev/xvda", "/dev/sdp", "/dev/vda"}) {
+    flatcar.disk = disk;
+    for (int partition = 0; partition < 2; ++partition) {
+      machine.channel = std::to_string(++release);
+      live(90min);
+      ASSERT_EQ(machine.running, machine.channel) << disk;
+    }
+  }
+  EXPECT_EQ(machine.failed_commands, 0);
+}
+
 TEST_P(UpdateEngineTest, AServerThatIsOutOfReachIsAProblem) {
   flatcar.reaches_server = false;
   live(25h, 1min);
