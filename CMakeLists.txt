@@ -75,7 +75,9 @@ terrace_library(aws_provider aws schema SOURCES src/aws/provider/*.cpp src/aws/t
 terrace_library(backends state aws_provider)
 terrace_library(compose base PkgConfig::re2 PkgConfig::yaml-cpp)
 terrace_library(records aws)
-terrace_library(node compose records pki PkgConfig::libnghttp2)
+terrace_library(docker aws compose)
+terrace_library(app docker records pki)
+terrace_library(node app PkgConfig::libnghttp2)
 terrace_library(lab node)
 terrace_library(cluster stacks node backends providers resolv LibArchive::LibArchive)
 target_include_directories(cluster SYSTEM PRIVATE ${TOMLPLUSPLUS_FOLDER})
@@ -87,7 +89,7 @@ include(cmake/generated.cmake)
 
 # These layers mostly wait for the network. Optimised for size, they compile in three quarters of the time.
 # With cli among them, large plans take 5% longer.
-foreach(layer modules plugins tftest aws_provider backends compose records node lab cluster)
+foreach(layer modules plugins tftest aws_provider backends compose records docker app node lab cluster)
   target_compile_options(${layer} PRIVATE $<$<CONFIG:Release>:-Os>)
 endforeach()
 

@@ -14,7 +14,8 @@ set(joined_folders
   "src/cli(/run.*)?" "src/cli/commands/(apps|lab)"
   "src/cluster/(account|nodes)" "src/cluster/(directory|etcd|names|secrets)" "src/cluster/(selftest|states|transfer)"
   "src/node/(boot|runtime)" "src/node/(database|proxy|repair|updates)"
-  "src/node/apps(/(compat|confinement|history|placement|registry))?" "src/node/apps/(deploy|runs|state|versions)")
+  "src/node/apps(/(history|placement|registry))?" "src/node/apps/(deploy|runs|state)"
+  "src/app(/(admission|compat|render|versions))?" "src/app/(backups|registry|volumes)")
 # These are compiled alone: ncurses has macros with common names.
 set(ncurses_sources src/cli/commands/cluster/menu_command.cpp src/cli/commands/lab/lab_status.cpp)
 

@@ -23,7 +23,8 @@ set(agent_services autoscaling cloudwatch ec2 ecr efs rds s3 secretsmanager ssm 
 list(TRANSFORM agent_services REPLACE "(.+)" "${PROJECT_BINARY_DIR}/agent_models/\\1.gz" OUTPUT_VARIABLE agent_models)
 add_custom_command(OUTPUT ${agent_models}
   COMMAND ${PROJECT_SOURCE_DIR}/tools/agent-models agent_models ${agent_services}
-  DEPENDS tools/agent-models ${model_files} $<TARGET_PROPERTY:node,SOURCES> $<TARGET_PROPERTY:aws,SOURCES> VERBATIM)
+  DEPENDS tools/agent-models ${model_files} $<TARGET_PROPERTY:node,SOURCES> $<TARGET_PROPERTY:app,SOURCES>
+    $<TARGET_PROPERTY:aws,SOURCES> VERBATIM)
 terrace_embed(agent_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/agent_models ${agent_models})
 
 file(GLOB_RECURSE platform_files CONFIGURE_DEPENDS platform/*)

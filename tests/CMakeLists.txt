@@ -32,7 +32,7 @@ endforeach()
 terrace_unit_tests(plan apply providers)
 terrace_unit_tests(apply providers)
 terrace_unit_tests(aws aws_provider aws_models)
-foreach(folder records node cluster cli)
+foreach(folder records docker app node cluster cli)
   terrace_unit_tests(${folder} aws_models)
 endforeach()
 

@@ -1,15 +1,15 @@
 // Reads the versions that the applications run, for operations that must not replace nodes without them.
 #pragma once
 
+#include "app/composition.h"
 #include "cluster/cluster.h"
-#include "node/apps/compat/compose.h"
 
 namespace terrace::cluster {
 
 struct RunningVersion {
   std::string app;
   AppVersion version;
-  node::Composition composition;
+  app::Composition composition;
 };
 
 // Leaves out a version that is missing, or that is not a valid Compose project.

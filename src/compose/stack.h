@@ -1,5 +1,5 @@
 // Translates a Compose project into a stack that `docker stack deploy` accepts. What it lacks is translated, left
-// to node/apps/deploy/api_settings.h, dropped with a warning, or refused.
+// to app/render/api_settings.h, dropped with a warning, or refused.
 #pragma once
 
 #include <set>

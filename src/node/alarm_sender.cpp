@@ -1,9 +1,9 @@
 #include "node/alarm_sender.h"
 
+#include "app/stack_settings.h"
 #include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "node/apps/versions/stack_settings.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

@@ -20,10 +20,14 @@ class CallsTest(unittest.TestCase):
     def test_only_records_write_conditionally(self) -> None:
         self.assertEqual(sources_with(r"[.>]put_if_(match|absent)\("), {"records/record.cpp"})
 
+    def test_only_the_layer_app_reads_the_json_of_a_version(self) -> None:
+        readers = sources_with(r"\b(composition_?|running|next)(\.|->)(document|order)\b")
+        self.assertEqual({path.split("/")[0] for path in readers}, {"app"})
+
     def test_operations_print_nothing(self) -> None:
         printing = sources_with(r"\b(std::cout|std::cerr|f?printf\(|fmt::print\(|terminal\.print)")
         self.assertTrue(printing)
-        self.assertEqual({path for path in printing if path.startswith(("cluster/", "records/", "compose/"))}, set())
+        self.assertEqual({path for path in printing if path.startswith(("cluster/", "records/", "compose/", "app/"))}, set())
 
 
 if __name__ == "__main__":

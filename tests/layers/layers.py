@@ -2,7 +2,7 @@
 """Recomputes the include edges between the folders of src/ and fails on one that points the wrong way.
 
 CMakeLists.txt says, with terrace_library, which folders the files of each folder may include; what those may include is allowed too.
-Inside node, cluster and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
+Inside app, node, cluster and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
 import pathlib
 import re
 import sys
@@ -11,9 +11,10 @@ import unittest
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
-    "node": ["runtime", "docker", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/compat",
-             "apps/versions", "apps/tasks", "apps/volumes", "apps/state", "apps/history", "apps/registry",
-             "apps/confinement", "apps/runs", "apps/deploy", "apps/placement", "apps/data", "apps", "updates", ""],
+    "app": ["", "compat", "versions", "registry", "volumes", "render", "admission", "backups"],
+    "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/tasks", "apps/volumes",
+             "apps/state", "apps/history", "apps/registry", "apps/runs", "apps/deploy", "apps/placement", "apps/data",
+             "apps", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
                 "nodes", "run", "apps", "transfer", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
@@ -87,6 +88,8 @@ def violations(files, allowed):
                 found.append(f"src/{path}: the folder {folder} is in no layer; add it to CMakeLists.txt and docs/architecture.md")
             elif into not in reachable(folder, allowed):
                 found.append(f'src/{path} includes "{target}", but {folder} may not look at {into}')
+            elif folder != "node" and target.startswith("node/apps/"):
+                found.append(f'src/{path} includes "{target}": what both programs know of applications belongs in src/app')
             elif into == folder and (reason := subfolder_violation(path, target)):
                 found.append(reason)
     return found
@@ -114,6 +117,12 @@ class SelfTest(unittest.TestCase):
         self.assertEqual(count("node/runtime/settings.h", "node/etcd/agent.h"), 1)
         self.assertEqual(count("node/apps/logs.cpp", "node/program.h"), 1)
         self.assertEqual(count("node/misc/x.cpp", "node/runtime/settings.h"), 1)
+
+    def test_only_the_agent_includes_its_applications(self):
+        allowed = {"node": [], "cluster": ["node"], "cli": ["cluster"]}
+        for path in "cluster/apps/logs.cpp", "cli/flags.cpp":
+            self.assertEqual(len(violations({path: '#include "node/apps/tasks/logs.h"\n'}, allowed)), 1)
+            self.assertEqual(violations({path: '#include "node/boot/ignition.h"\n'}, allowed), [])
 
     def test_the_client_of_aws_does_not_include_the_provider(self):
         allowed = {"aws": [], "aws_provider": ["aws"]}

@@ -71,7 +71,8 @@ void Signals::received() {
 }
 
 void Signals::print_interrupted() {
-  if (!std::exchange(was_printed_, true)) context_.terminal.print_error("\nInterrupted. Nothing was changed.\n");
+  if (std::exchange(was_printed_, true)) return;
+  context_.terminal.print_error(has_changed ? "\nInterrupted.\n" : "\nInterrupted. Nothing was changed.\n");
 }
 
 }  // namespace terrace::cli

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "app/admission/admission.h"
+#include "app/public_hosts.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/account/listed_applications.h"
@@ -13,20 +15,17 @@
 #include "cluster/directory/values_file.h"
 #include "compose/https_label.h"
 #include "compose/syntax.h"
-#include "node/apps/deploy/admission.h"
-#include "node/apps/tasks/public_services.h"
 
 namespace terrace::cluster {
 
 namespace {
 
 // An application that is not listed has no login for the cluster's repositories.
-Status<> refuse_images_of_others(const Apps& apps, const node::StackSettings& settings, const DeployPlan& plan) {
+Status<> refuse_images_of_others(const Apps& apps, const app::StackSettings& settings, const DeployPlan& plan) {
   const std::string& app = plan.app.name;
-  for (const auto& [name, service] : object_at(plan.app.package.composition.document, "services").items()) {
+  for (const auto& [name, service] : app::read_services(plan.app.package.composition)) {
     for (const auto& [owner, listed] : settings.applications) {
-      if (compose::repository_of(text_at(service, "image")) == listed.repository &&
-          !TRY(has_login(apps, listed.repository, true)))
+      if (compose::repository_of(service.image) == listed.repository && !TRY(has_login(apps, listed.repository, true)))
         return refuse(fmt::format("{} can't pull the image of the application {}", name, owner),
                       fmt::format("{} is not listed. If this is the project of {}, add -name={}.", app, owner, owner));
     }
@@ -36,24 +35,19 @@ Status<> refuse_images_of_others(const Apps& apps, const node::StackSettings& se
 
 // Without access to SSM, the swarm leader finds out.
 Result<bool> lacks_database(const Apps& apps, const LocalApp& app) {
-  const auto is_url = [](const auto& each) { return each.second.parameter == node::kDatabaseSecret; };
-  if (std::ranges::none_of(app.package.composition.secrets, is_url) || app.secrets.contains(node::kDatabaseSecret))
+  const auto is_url = [](const auto& each) { return each.second.parameter == app::kDatabaseSecret; };
+  if (std::ranges::none_of(app.package.composition.secrets, is_url) || app.secrets.contains(app::kDatabaseSecret))
     return false;
-  const auto stored = apps.read_parameter(apps.parameter_of(app.name, node::kDatabaseSecret));
+  const auto stored = apps.read_parameter(apps.parameter_of(app.name, app::kDatabaseSecret));
   if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
   return stored.ok() && !stored->has_value();
 }
 
-Status<AppProblem> try_confinement(const Apps& apps, const DeployPlan& plan, bool has_database) {
-  const Cluster& cluster = apps.cluster;
+// Returns the entry that the stack will make, as far as a deploy's checks read it.
+ListedApp planned_entry(const Cluster& cluster, const std::string& app, bool has_database) {
   const std::string repository = fmt::format("{}.dkr.ecr.{}.{}/{}/{}", cluster.aws().account_id, cluster.values.region,
-                                             cluster.aws().partition().dns_suffix, cluster.values.name, plan.app.name);
-  node::AppPackage package = plan.app.package;
-  PinnedImages images;
-  for (const std::string& service : plan.builds) images[service] = repository;
-  TRY(node::set_images(plan.app.name, package, images));
-  const ListedApp listed{"role", repository, "logs", "", has_database};
-  return node::check_listed(plan.app.name, package.composition, &listed);
+                                             cluster.aws().partition().dns_suffix, cluster.values.name, app);
+  return {"role", repository, "logs", "", has_database};
 }
 
 std::string listing_advice(const MissingListing& missing, const std::string& entry) {
@@ -63,8 +57,32 @@ std::string listing_advice(const MissingListing& missing, const std::string& ent
       joined(missing.stacks(), " "), entry, missing.needs_database ? "\n  rds_engines = [\"postgres\"]" : "");
 }
 
+// The running version counts, too: the swarm leader confines it at once, whether or not the new one follows.
+Status<> check_confinement(const MissingListing& missing, const DeployPlan& plan) {
+  const ListedApps applications = {{missing.app, missing.entry}};
+  const app::AdmissionFacts facts{.applications = &applications};
+  PinnedImages built;
+  for (const std::string& service : plan.builds) built[service] = missing.entry.repository;
+  Status<AppProblem> admitted = app::admit(missing.app, app::with_images(plan.app.package.composition, built), facts);
+  std::string remedy = "Remove that setting, and deploy again.";
+  if (admitted.ok() && plan.running) {
+    admitted = app::admit(missing.app, plan.running->composition, facts);
+    remedy = fmt::format(
+        "That setting is in the running version, {}, which would fail. Nothing was changed. Run \"terrace apps remove "
+        "{}\", which stops it and keeps its volumes, and deploy again.",
+        plan.running_name, missing.app);
+  }
+  if (admitted.ok()) return {};
+  const std::string entry = fmt::format("{} = {{ {}host_access = true }}", json_text(missing.app),
+                                        missing.needs_database ? "database = true, " : "");
+  return refuse(admitted.error().summary,
+                fmt::format("{} A listed application is confined: it can't reach its node, or the data of others. {}"
+                            "\n\nOr give it host_access, so that whoever can deploy it is root on the workers. {}",
+                            missing.reason, remedy, listing_advice(missing, entry)));
+}
+
 // The name of a folder may not be the one that the operator has listed.
-std::string other_name_advice(const node::StackSettings& settings, const AppsReport& report) {
+std::string other_name_advice(const app::StackSettings& settings, const AppsReport& report) {
   for (const auto& [name, listed] : settings.applications) {
     if (find_app(report, name) == nullptr) return fmt::format(" If this is the project of {0}, add -name={0}.", name);
   }
@@ -80,18 +98,10 @@ struct WebPort {
   auto rank() const { return std::tuple(target == 443, published != 80, target != 80, published); }
 };
 
-std::optional<WebPort> web_port(const std::string& service, const nlohmann::json& entry) {
+bool may_serve_http(const app::AppPort& port) {
   // Those of SSH, mail, databases, caches and queues.
   static const std::set<int> kOthers = {22, 25, 465, 587, 1025, 1433, 3306, 5432, 5672, 6379, 9092, 9200, 11211, 27017};
-  WebPort port{service};
-  if (entry.is_object() && text_at(entry, "protocol") == "tcp") {
-    port.published = static_cast<int>(number_at(entry, "published"));
-    port.target = static_cast<int>(number_at(entry, "target"));
-  } else if (entry.is_string() &&
-             !RE2::FullMatch(entry.get<std::string>(), R"((\d+):(\d+))", &port.published, &port.target)) {
-    RE2::FullMatch(entry.get<std::string>(), R"((\d+))", &port.target);
-  }
-  return port.target == 0 || kOthers.contains(port.target) ? std::nullopt : std::optional(port);
+  return port.protocol == "tcp" && port.target != 0 && !kOthers.contains(port.target);
 }
 
 }  // namespace
@@ -99,7 +109,7 @@ std::optional<WebPort> web_port(const std::string& service, const nlohmann::json
 Status<> check_listed_name(const std::string& name) {
   constexpr size_t kLongestListedName = 32;
   if (name.size() <= kLongestListedName && RE2::FullMatch(name, "[a-z0-9]+(-[a-z0-9]+)*"))
-    return checked(node::check_app_name(name));
+    return checked(app::check_app_name(name));
   return refuse(fmt::format("Invalid name \"{}\" for a listed application", name),
                 "Use up to 32 lower-case letters and digits, with single hyphens between them.");
 }
@@ -117,7 +127,7 @@ std::vector<std::string> MissingListing::stacks() const {
 
 Result<std::optional<MissingListing>> find_missing_listing(const Apps& apps, const DeployPlan& plan) {
   const std::string& app = plan.app.name;
-  const std::optional<node::StackSettings>& settings = apps.settings();
+  const std::optional<app::StackSettings>& settings = apps.settings();
   if (!settings && !plan.builds.empty())
     return refuse("These credentials can't build images",
                   "They may not read the cluster's settings. Use an operator's, or a deploy role.");
@@ -126,26 +136,18 @@ Result<std::optional<MissingListing>> find_missing_listing(const Apps& apps, con
   const bool needs_database = TRY(lacks_database(apps, plan.app));
   if (plan.builds.empty() && !needs_database) return std::optional<MissingListing>();
   TRY(check_listed_name(app));
-  const std::string summary = plan.builds.empty() ? fmt::format("{} has no secret {}", app, node::kDatabaseSecret)
+  const std::string summary = plan.builds.empty() ? fmt::format("{} has no secret {}", app, app::kDatabaseSecret)
                                                   : app + " has no repository for its images";
-  MissingListing missing{app, needs_database, {Error::kRefused, summary}, ""};
+  MissingListing missing{
+      app, needs_database, planned_entry(apps.cluster, app, needs_database), {Error::kRefused, summary}, ""};
   missing.reason = fmt::format("{} must be listed, so that it gets {}{}{}.{}", app,
                                plan.builds.empty() ? "" : "a repository for its images",
                                !plan.builds.empty() && needs_database ? " and " : "",
                                needs_database ? "a database" : "", other_name_advice(*settings, plan.report));
   if (needs_database)
     missing.reason += fmt::format(" For a database elsewhere, first run \"terrace apps secret set {} {}\".", app,
-                                  node::kDatabaseSecret);
-  if (const Status<AppProblem> confined = try_confinement(apps, plan, needs_database); !confined.ok())
-    return refuse(
-        confined.error().summary,
-        fmt::format(
-            "{} A listed application is confined: it can't reach its node, or the data of others. Remove that "
-            "setting, and deploy again.\n\nOr give it host_access, so that whoever can deploy it is root on the "
-            "workers. {}",
-            missing.reason,
-            listing_advice(missing, fmt::format("{} = {{ {}host_access = true }}", json_text(app),
-                                                needs_database ? "database = true, " : ""))));
+                                  app::kDatabaseSecret);
+  TRY(check_confinement(missing, plan));
   missing.error.detail = missing.reason + " " + listing_advice(missing, listing_entry(app, needs_database));
   return std::optional(std::move(missing));
 }
@@ -172,13 +174,13 @@ std::optional<std::map<std::string, std::string>> listing_values(Directory& dire
   return values;
 }
 
-std::string propose_public_label(const std::string& app, const node::Composition& composition,
+std::string propose_public_label(const std::string& app, const app::Composition& composition,
                                  const std::string& domain) {
-  if (domain.empty() || node::has_public_services(composition)) return {};
+  if (domain.empty() || app::has_public_services(composition)) return {};
   std::vector<WebPort> ports;
-  for (const auto& [name, service] : object_at(composition.document, "services").items()) {
-    for (const nlohmann::json& entry : list_at(service, "ports")) {
-      if (const std::optional<WebPort> port = web_port(name, entry)) ports.push_back(*port);
+  for (const auto& [name, service] : app::read_services(composition)) {
+    for (const app::AppPort& port : service.ports) {
+      if (may_serve_http(port)) ports.push_back({name, port.published, port.target});
     }
   }
   const WebPort best = ports.empty() ? WebPort{"SERVICE"} : std::ranges::min(ports, {}, &WebPort::rank);

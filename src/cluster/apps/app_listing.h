@@ -19,6 +19,7 @@ std::string listing_entry(const std::string& app, bool has_database);
 struct MissingListing {
   std::string app;
   bool needs_database = false;
+  ListedApp entry;     // that it will get
   Error error;         // with the lines and the command for the operator
   std::string reason;  // a sentence
 
@@ -26,7 +27,7 @@ struct MissingListing {
 };
 
 // Returns nullopt if the application is listed, or needs neither a repository nor a database. Fails if confinement
-// would refuse it.
+// would refuse its new or its running version.
 Result<std::optional<MissingListing>> find_missing_listing(const Apps& apps, const DeployPlan& plan);
 
 // Returns the expressions that list it, by variable. They are none if the text of cluster.tfvars lists it already.
@@ -35,7 +36,7 @@ std::optional<std::map<std::string, std::string>> listing_values(Directory& dire
                                                                  const MissingListing& missing);
 
 // Returns sentences and lines of YAML that give an application without a public service one, or an empty string.
-std::string propose_public_label(const std::string& app, const node::Composition& composition,
+std::string propose_public_label(const std::string& app, const app::Composition& composition,
                                  const std::string& domain);
 
 }  // namespace terrace::cluster

@@ -56,7 +56,7 @@ class NameChoice {
 
  private:
   Result<Candidate> read(const std::string& name) {
-    if (!node::check_app_name(name).ok()) return Candidate{name};
+    if (!app::check_app_name(name).ok()) return Candidate{name};
     Result<DesiredApp> desired = apps_.read_desired(name);
     if (!desired.ok() && desired.error().code == Error::kDenied) return Candidate{name, true};
     return Candidate{name, false, TRY(std::move(desired))};
@@ -64,19 +64,19 @@ class NameChoice {
 
   Result<Likeness> likeness(const Candidate& app) const {
     const Variables variables = apps_.variables(app.name);
-    const node::AppPackage package = TRY(checked(folder_.read(app.name, variables))).package;
-    const std::optional<node::StoredVersion> stored = TRY(apps_.read_version(app.name, app.desired.version));
+    const app::AppPackage package = TRY(checked(folder_.read(app.name, variables))).package;
+    const std::optional<app::StoredVersion> stored = TRY(apps_.read_version(app.name, app.desired.version));
     if (!stored) return Likeness::kSome;
-    const Result<node::Composition, AppProblem> before =
-        node::read_composition(app.name, stored->version.files, variables);
+    const Result<app::Composition, AppProblem> before =
+        app::read_composition(app.name, stored->version.files, variables);
     if (!before.ok()) return Likeness::kSome;
-    const nlohmann::json& services = object_at(package.composition.document, "services");
+    const app::AppServices services = app::read_services(package.composition);
     Likeness found = Likeness::kImages;
     bool has_any = false;
-    for (const auto& [name, service] : object_at(before->document, "services").items()) {
+    for (const auto& [name, service] : app::read_services(*before)) {
       has_any = has_any || services.contains(name);
-      if (compose::repository_of(text_at(object_at(services, name.c_str()), "image")) !=
-          compose::repository_of(text_at(service, "image")))
+      const std::string image = services.contains(name) ? services.at(name).image : "";
+      if (compose::repository_of(image) != compose::repository_of(service.image))
         found = std::min(found, package.builds.services.contains(name) ? Likeness::kBuilt : Likeness::kSome);
     }
     return has_any ? found : Likeness::kNone;

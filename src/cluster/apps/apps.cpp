@@ -12,7 +12,6 @@
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
 #include "compose/https_label.h"
-#include "node/apps/deploy/deployment.h"
 
 namespace terrace::cluster {
 
@@ -73,14 +72,6 @@ std::vector<std::string> image_volume_warnings(const AppsReport& report, const s
   return warnings;
 }
 
-std::map<std::string, std::string> owners_of_hosts(const AppsReport& report) {
-  std::map<std::string, std::string> owners;
-  for (const AppReport& app : report.applications) {
-    for (const std::string& host : app.hosts()) owners.emplace(compose::host_part(host), app.name);
-  }
-  return owners;
-}
-
 Failure<Error> unknown_app(const std::string& app) {
   return refuse("There is no application " + app, "To list the applications, run \"terrace apps\".");
 }
@@ -91,7 +82,7 @@ Failure<Error> unknown_service(const std::string& app, const std::string& servic
 }
 
 Failure<Error> agent_too_old(const std::string& feature) {
-  return refuse("The agent of the swarm's leader is too old for " + feature, kUpgradeAgents);
+  return refused(app::leader_too_old(feature));
 }
 
 Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& name, bool changes) {
@@ -136,6 +127,23 @@ Status<> Apps::check_bucket() const {
   return failed("Finding the cluster", found.error());
 }
 
+Apps Apps::with_listing(const std::string& app, ListedApp entry) const {
+  Apps planned = *this;
+  planned.settings_.value().applications[app] = std::move(entry);
+  return planned;
+}
+
+app::AdmissionFacts Apps::admission_facts(const AppsReport& report) const {
+  app::AdmissionFacts facts{.report = &report};
+  for (const AppReport& app : report.applications) {
+    for (const std::string& host : app.hosts()) facts.host_owners.emplace(compose::host_part(host), app.name);
+  }
+  if (!settings_) return facts;
+  facts.applications = &settings_->applications;
+  facts.https = &settings_->https;
+  return facts;
+}
+
 bool Apps::is_known_as_unlisted(const std::string& app) const {
   return !named_ && std::ranges::count(listed_entries(cluster.values), app, &ListedEntry::name) == 0;
 }
@@ -174,7 +182,7 @@ Status<> Apps::run(const std::string& action, Task<Status<>> request) const {
 }
 
 Status<> Apps::read_settings() {
-  Result<node::StackSettings> read = run("Reading the cluster's settings", node::read_stack_settings(store()));
+  Result<app::StackSettings> read = run("Reading the cluster's settings", app::read_stack_settings(store()));
   if (!read.ok() && read.error().code == Error::kDenied) return {};
   settings_ = TRY(std::move(read));
   return {};
@@ -182,8 +190,8 @@ Status<> Apps::read_settings() {
 
 Variables Apps::variables(const std::string& app) const {
   const ListedApp* entry = listed(app);
-  return node::platform_variables(cluster.values.name, cluster.aws().account_id, cluster.values.region,
-                                  entry == nullptr ? "" : entry->bucket);
+  return app::platform_variables(cluster.values.name, cluster.aws().account_id, cluster.values.region,
+                                 entry == nullptr ? "" : entry->bucket);
 }
 
 Result<AppsReport> Apps::report() const {
@@ -194,7 +202,7 @@ Result<AppReport> Apps::report_of(const AppsReport& all, const std::string& app,
   if (const AppReport* found = find_app(all, app)) return *found;
   // A report that lacks it may be old. Only the request tells whether it exists.
   Result<Stored<DesiredApp>> desired = Stored<DesiredApp>();
-  if (node::check_app_name(app).ok())
+  if (app::check_app_name(app).ok())
     desired = run("Reading the desired state of " + app, kDesiredApp.of(app).read(store()));
   const bool is_damaged = !desired.ok() && desired.error().code == Error::kDamaged;
   has_request_ = desired.ok() && desired->value && !desired->value->is_removed;
@@ -322,9 +330,9 @@ Result<std::vector<Apps::Version>> Apps::versions(const std::string& app, bool n
     const std::string key = each.value("Key", "");
     Version version{key.substr(prefix.size(), key.rfind('.') - prefix.size()), each.value("LastModified", "")};
     // An object is written again when its version is completed.
-    Result<std::optional<node::StoredVersion>> read = read_version(app, version.name);
-    if (names_suffice && !read.ok() && read.error().code == Error::kDenied) read = std::optional<node::StoredVersion>();
-    const std::optional<node::StoredVersion> stored = TRY(std::move(read));
+    Result<std::optional<app::StoredVersion>> read = read_version(app, version.name);
+    if (names_suffice && !read.ok() && read.error().code == Error::kDenied) read = std::optional<app::StoredVersion>();
+    const std::optional<app::StoredVersion> stored = TRY(std::move(read));
     if (stored) version.has_run = stored->version.has_run;
     versions.push_back(std::move(version));
     deployed[versions.back().name] = stored ? stored->version.time : "";
@@ -337,23 +345,23 @@ Result<std::vector<Apps::Version>> Apps::versions(const std::string& app, bool n
   return versions;
 }
 
-Result<std::optional<node::StoredVersion>> Apps::read_version(const std::string& app, const std::string& name) const {
-  if (name.empty()) return std::optional<node::StoredVersion>();
-  return run(fmt::format("Reading version {} of {}", name, app), node::read_version(store(), app, name));
+Result<std::optional<app::StoredVersion>> Apps::read_version(const std::string& app, const std::string& name) const {
+  if (name.empty()) return std::optional<app::StoredVersion>();
+  return run(fmt::format("Reading version {} of {}", name, app), app::read_version(store(), app, name));
 }
 
 Result<std::string> Apps::add_version(const std::string& app, const std::string& name, AppVersion version) const {
   version.who = cluster.who;
   version.time = rfc3339(cluster.loop.clock().wall());
-  return run("Sending the application", node::add_version(store(), app, name, std::move(version)));
+  return run("Sending the application", app::add_version(store(), app, name, std::move(version)));
 }
 
 std::string Apps::parameter_of(const std::string& app, const std::string& key) const {
-  return node::secret_parameter(cluster.values.name, app, key);
+  return app::secret_parameter(cluster.values.name, app, key);
 }
 
-Result<std::optional<node::SecretValue>> Apps::read_parameter(const std::string& parameter) const {
-  return run("Reading " + parameter, node::read_secret(cluster.aws().client(), parameter));
+Result<std::optional<app::SecretValue>> Apps::read_parameter(const std::string& parameter) const {
+  return run("Reading " + parameter, app::read_secret(cluster.aws().client(), parameter));
 }
 
 Result<std::string> Apps::write_parameter(const std::string& parameter, const std::string& value,
@@ -362,8 +370,8 @@ Result<std::string> Apps::write_parameter(const std::string& parameter, const st
       TRY(run("Writing " + parameter,
               cluster::write_parameter(cluster.aws(), parameter, value, description, cluster.values.name, exists)));
   // By its number, because somebody else may have written the next one.
-  const std::optional<node::SecretValue> written =
-      TRY(run("Reading " + parameter, node::read_secret(cluster.aws().client(), parameter, std::to_string(number))));
+  const std::optional<app::SecretValue> written =
+      TRY(run("Reading " + parameter, app::read_secret(cluster.aws().client(), parameter, std::to_string(number))));
   if (!written) return failed("Reading " + parameter, Error("it was removed in the meantime"));
   return written->version;
 }

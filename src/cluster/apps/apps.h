@@ -7,12 +7,14 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "app/admission/admission.h"
+#include "app/compat/compose.h"
+#include "app/parameters.h"
+#include "app/stack_settings.h"
+#include "app/versions/versions.h"
 #include "cluster/cluster_directory.h"
 #include "cluster/leader_requests.h"
-#include "node/apps/state/parameters.h"
-#include "node/apps/state/report.h"
-#include "node/apps/versions/stack_settings.h"
-#include "node/apps/versions/versions.h"
+#include "records/apps_report.h"
 
 namespace terrace::cluster {
 
@@ -35,12 +37,8 @@ const AppReport* find_app(const AppsReport& report, const std::string& app);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
 // Returns the warnings about files in the images' own volumes, which no deploy or backup keeps.
 std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app);
-// Returns the application of each public host.
-std::map<std::string, std::string> owners_of_hosts(const AppsReport& report);
 Failure<Error> unknown_app(const std::string& app);
 Failure<Error> unknown_service(const std::string& app, const std::string& service);
-inline constexpr const char* kUpgradeAgents =
-    R"(Run "terrace upgrade" and "terrace up existing", then "terrace roll etcd".)";
 Failure<Error> agent_too_old(const std::string& feature);
 
 class Apps {
@@ -59,9 +57,13 @@ class Apps {
   // Reads what the stacks tell the cluster.
   Status<> read_settings();
   // These need read_settings(). The settings are nullopt if the credentials may not read them.
-  const std::optional<node::StackSettings>& settings() const { return settings_; }
+  const std::optional<app::StackSettings>& settings() const { return settings_; }
   const ListedApp* listed(const std::string& app) const { return settings_ ? settings_->find(app) : nullptr; }
   Variables variables(const std::string& app) const;
+  // Returns the cluster as it will be once `app` is listed. The settings must be known.
+  Apps with_listing(const std::string& app, ListedApp entry) const;
+  // Returns what the settings and the report tell app::admit(). Both must outlive the result.
+  app::AdmissionFacts admission_facts(const AppsReport& report) const;
 
   // Returns the swarm leader's latest report.
   Result<AppsReport> report() const;
@@ -103,12 +105,12 @@ class Apps {
   // A reader may list the versions, but not read them. With `names_suffice`, it then does not learn which have run.
   Result<std::vector<Version>> versions(const std::string& app, bool names_suffice = false) const;
   // Returns nullopt for one that is missing or damaged.
-  Result<std::optional<node::StoredVersion>> read_version(const std::string& app, const std::string& name) const;
+  Result<std::optional<app::StoredVersion>> read_version(const std::string& app, const std::string& name) const;
   // Stores a version as this user's, and returns its name.
   Result<std::string> add_version(const std::string& app, const std::string& name, AppVersion version) const;
 
   std::string parameter_of(const std::string& app, const std::string& key) const;
-  Result<std::optional<node::SecretValue>> read_parameter(const std::string& parameter) const;
+  Result<std::optional<app::SecretValue>> read_parameter(const std::string& parameter) const;
   // Returns the parameter's new version.
   Result<std::string> write_parameter(const std::string& parameter, const std::string& value,
                                       const std::string& description, bool exists) const;
@@ -135,7 +137,7 @@ class Apps {
   Status<> check_bucket() const;
 
   std::shared_ptr<aws::Backend> named_;  // null in a cluster directory
-  std::optional<node::StackSettings> settings_;
+  std::optional<app::StackSettings> settings_;
   bool has_request_ = false;  // this command has stored a request
   bool has_made_up_ = false;  // a request, and warned of it
   bool has_warned_ = false;   // of lost data

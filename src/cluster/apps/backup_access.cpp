@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/backup_keys.h"
 #include "cluster/apps/backups.h"
 #include "cluster/secrets/backup_passwords.h"
-#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -26,7 +26,7 @@ Result<pki::PrivateKey> open_root_key(const CertsFolder& certs, const std::strin
 Result<std::optional<std::string>> stored_password(const Apps& apps, const AppBackup& backup) {
   const Cluster& cluster = apps.cluster;
   return apps.run("Reading the key of the backups",
-                  node::find_backup_password(cluster.aws().client(), cluster.values.name, backup.app, backup.key));
+                  app::find_backup_password(cluster.aws().client(), cluster.values.name, backup.app, backup.key));
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ Result<BackupPassword> find_password(const Apps& apps, BucketStore& bucket, cons
   if (TRY(apps.run("Listing the sealed passwords", bucket.list_keys(folder))).empty())
     return refuse("The backup's password is not in its bucket",
                   fmt::format("The cluster {} had no root CA. Only its parameter {} opens the backup.", backup.cluster,
-                              node::backup_key_parameter(backup.cluster)));
+                              app::backup_key_parameter(backup.cluster)));
   const Result<std::string, FileError> pem = apps.cluster.files.read(root_key_path(certs));
   if (!pem.ok())
     return refuse("This cluster does not have the backup's password",

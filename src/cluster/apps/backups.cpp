@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/backups/backup_bucket.h"
+#include "app/compat/compose.h"
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/data_requests.h"
 #include "cluster/wait.h"
-#include "node/apps/compat/compose.h"
-#include "node/apps/data/backup_bucket.h"
 
 namespace terrace::cluster {
 
@@ -36,10 +36,10 @@ std::string backup_bucket(const Apps& apps, const std::string& other) {
 }
 
 Result<std::vector<AppBackup>> list_backups(const Apps& apps, const std::string& bucket, const std::string& app) {
-  TRY(checked(node::check_app_name(app)));
+  TRY(checked(app::check_app_name(app)));
   BucketStore store(apps.cluster.aws().client(), bucket, advised);
-  const Result<node::BackupListing> listing =
-      apps.run("Listing the backups in " + bucket, node::list_backups(store, app, {}));
+  const Result<app::BackupListing> listing =
+      apps.run("Listing the backups in " + bucket, app::list_backups(store, app, {}));
   if (!listing.ok() && listing.error().code == Error::kNotFound)
     return fail_with(Error::kNotFound, fmt::format("The bucket {} does not exist", bucket),
                      bucket == backup_bucket(apps)

@@ -23,7 +23,7 @@ Status<> keep_running_secrets(const Apps& apps, DeployPlan& plan) {
   }
   if (held.size() == before) return {};
   return apps.run("Keeping the secrets of the running version",
-                  node::complete_version(apps.store(), plan.app.name, plan.running_name, plan.running->stored));
+                  app::complete_version(apps.store(), plan.app.name, plan.running_name, plan.running->stored));
 }
 
 // Secrets go to SSM, never to the bucket.
@@ -93,14 +93,14 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
 
 }  // namespace
 
-Result<AppRequest> deploy(Apps& apps, DeployPlan plan) {
+Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit) {
   const LocalApp& app = plan.app;
   AppVersion version{app.package.files, "", "", app.package.sources};
   TRY(keep_running_secrets(apps, plan));
   version.secrets = TRY(store_secrets(apps, plan));
   const std::string name = TRY(apps.add_version(app.name, app.version, std::move(version)));
   Change change = apps.new_change("deploy");
-  change.origin.commit = plan.commit;
+  change.origin.commit = commit;
   const std::string id = TRY(apps.update_desired(app.name, change, [&](DesiredApp& desired) -> Status<> {
     TRY(may_deploy(app.name, desired));
     desired.version = name;
@@ -113,7 +113,7 @@ Result<AppRequest> deploy(Apps& apps, DeployPlan plan) {
   if (plan.awaits_database)
     apps.reporter.note(
         fmt::format("The deploy waits until the cluster has created the database, and stored its secret {}.",
-                    node::kDatabaseSecret));
+                    app::kDatabaseSecret));
   const std::string from = app.package.sources.size() > 1 ? ", from " + joined(app.package.sources) : "";
   return AppRequest{app.name, id, fmt::format("Deploying {}, version {}{}", app.name, name, from)};
 }

@@ -16,7 +16,8 @@ struct AppRequest {
   std::string verb = {};     // "scale" or "restart", for a request that keeps the version
 };
 
-Result<AppRequest> deploy(Apps& apps, DeployPlan plan);
+// `commit` is as in Origin.
+Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit);
 
 // `version` may also name an entry of the history: "v12". Without it, deploys the last earlier version that has run.
 Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<std::string> version);

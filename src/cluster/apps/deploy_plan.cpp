@@ -3,18 +3,14 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
-#include "base/json_fields.h"
+#include "app/admission/admission.h"
+#include "app/volumes/sharing.h"
+#include "app/volumes/users.h"
 #include "cluster/apps/app_name.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
 #include "compose/stack.h"
-#include "node/apps/deploy/admission.h"
-#include "node/apps/deploy/render.h"
-#include "node/apps/tasks/public_services.h"
-#include "node/apps/versions/changes.h"
-#include "node/apps/volumes/users.h"
 
 namespace terrace::cluster {
 
@@ -27,23 +23,22 @@ constexpr const char* kDatabaseAdvice =
 // Returns nullopt for a version that is missing or damaged.
 Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std::string& app,
                                                      const std::string& name) {
-  std::optional<node::StoredVersion> stored = TRY(apps.read_version(app, name));
+  std::optional<app::StoredVersion> stored = TRY(apps.read_version(app, name));
   if (!stored) return std::optional<DeployedVersion>();
-  Result<node::Composition, AppProblem> composition =
-      node::read_composition(app, stored->version.files, apps.variables(app));
+  Result<app::Composition, AppProblem> composition =
+      app::read_composition(app, stored->version.files, apps.variables(app));
   if (!composition.ok()) return std::optional<DeployedVersion>();
   return std::optional(DeployedVersion{std::move(*stored), std::move(*composition)});
 }
 
-void add_mounts(const nlohmann::json& document, compose::EarlierMounts& earlier) {
-  for (const auto& [key, volume] : object_at(document, "volumes").items()) earlier.volumes.insert(key);
-  for (const auto& [name, service] : object_at(document, "services").items()) {
-    for (const nlohmann::json& config : list_at(service, "configs"))
-      earlier.files_at.emplace(name, text_at(config, "target"));
-    for (const nlohmann::json& mount : list_at(service, "volumes")) {
-      const compose::EarlierMounts::Place place{name, clean_path(text_at(mount, "target"))};
-      if (text_at(mount, "type") == "volume") earlier.volume_at.emplace(place, text_at(mount, "source"));
-      if (text_at(mount, "type") == "tmpfs" && flag_at(mount, "read_only")) earlier.files_at.insert(place);
+void add_mounts(const std::string& app, const app::Composition& composition, compose::EarlierMounts& earlier) {
+  for (const auto& [key, volume] : app::read_volumes(app, composition)) earlier.volumes.insert(key);
+  for (const auto& [name, service] : app::read_services(composition)) {
+    for (const std::string& target : service.config_targets) earlier.files_at.emplace(name, target);
+    for (const app::AppMount& mount : service.mounts) {
+      const compose::EarlierMounts::Place place{name, clean_path(mount.target)};
+      if (mount.type == app::AppMount::kVolume) earlier.volume_at.emplace(place, mount.source);
+      if (mount.type == app::AppMount::kTmpfs && mount.is_read_only) earlier.files_at.insert(place);
     }
   }
 }
@@ -51,10 +46,10 @@ void add_mounts(const nlohmann::json& document, compose::EarlierMounts& earlier)
 // The volumes are those that the nodes have, or that the running or the requested version names.
 Result<compose::EarlierMounts> earlier_mounts(const Apps& apps, const DeployPlan& plan) {
   compose::EarlierMounts earlier, of_request;
-  if (plan.running) add_mounts(plan.running->composition.document, earlier);
+  if (plan.running) add_mounts(plan.app.name, plan.running->composition, earlier);
   if (plan.desired.version != plan.running_name) {
     const std::optional<DeployedVersion> requested = TRY(read_deployed(apps, plan.app.name, plan.desired.version));
-    if (requested) add_mounts(requested->composition.document, plan.running ? of_request : earlier);
+    if (requested) add_mounts(plan.app.name, requested->composition, plan.running ? of_request : earlier);
   }
   earlier.volumes.merge(of_request.volumes);
   const std::string prefix = plan.app.name + "_";
@@ -67,75 +62,27 @@ Result<compose::EarlierMounts> earlier_mounts(const Apps& apps, const DeployPlan
 class DeployChecks {
  public:
   DeployChecks(Apps& apps, DeployPlan& plan)
-      : apps_(apps), plan_(plan), app_(plan.app), report_(plan.report), desired_(plan.desired) {}
+      : apps_(apps),
+        plan_(plan),
+        app_(plan.app),
+        composition_(plan.app.package.composition),
+        report_(plan.report),
+        scales_(plan.desired.is_removed ? Scales() : plan.desired.scales) {}
 
   Status<> run() {
-    TRY(check_scales());
-    // The swarm leader repeats this check. It alone makes it if the credentials may not read the settings.
-    if (apps_.settings())
-      TRY(checked(node::check_listed(app_.name, app_.package.composition, apps_.listed(app_.name))));
-    TRY(check_agents());
-    TRY(check_ports());
+    app::AdmissionFacts facts = apps_.admission_facts(report_);
+    facts.scales = &scales_;
+    if (plan_.running) facts.running.push_back(plan_.running->composition);
+    TRY(checked(app::admit(app_.name, composition_, facts)));
     TRY(check_lost_listing());
-    TRY(check_hosts());
-    TRY(check_replicas());
-    TRY(check_volumes_of_others());
-    for (const std::string& each : image_volume_warnings(report_, app_.name)) warn(each);
-    TRY(check_against_running());
+    warn_of_old_leader();
+    warn_of_separate_copies();
+    warn_of_volumes();
     TRY(check_stored_secrets());
     return find_changed_secrets();
   }
 
  private:
-  Status<> check_agents() {
-    if (report_.time.empty()) return {};
-    const node::Composition& composition = app_.package.composition;
-    for (const nlohmann::json& service : object_at(composition.document, "services")) {
-      if (service.contains(compose::kSecretVariablesKey) && !report_.features.contains(feature::kSecretVariables))
-        return refuse("The agent of a manager is too old for secret:// in a variable", kUpgradeAgents);
-    }
-    if (!composition.order.empty() && !report_.features.contains(feature::kHealthyOrder))
-      warn("The swarm leader's agent is too old to wait for service_healthy. Run \"terrace roll etcd\".");
-    return {};
-  }
-
-  // Checks that the application's scales fit the new version.
-  Status<> check_scales() const {
-    if (desired_.is_removed) return {};  // its scales are forgotten
-    SecretVersions secret_versions;
-    for (const auto& [key, secret] : app_.package.composition.secrets) secret_versions[secret.parameter] = "";
-    const Result<node::Rendering, AppProblem> rendering =
-        render(app_.name, app_.version, app_.package.composition, desired_.scales, secret_versions);
-    if (rendering.ok()) return {};
-    return refuse(rendering.error().summary, fmt::format("{} First run \"terrace apps scale {} SERVICE=file\".",
-                                                         rendering.error().detail, app_.name));
-  }
-
-  // Checks that no other application has a port that this one publishes on all nodes.
-  Status<> check_ports() const {
-    static const RE2 kReported(R"((\d+) -> \d+/(\w+))"), kOnAllNodes(R"((\d+):\d+/?(\w*))");
-    std::map<std::string, std::string> owners;  // by PORT/PROTOCOL
-    std::string number, protocol;
-    for (const AppReport& other : report_.applications) {
-      if (other.name == app_.name || other.state != AppState::kRunning) continue;
-      for (const ServiceView& service : other.services) {
-        for (const std::string& port : service.ports) {
-          if (RE2::FullMatch(port, kReported, &number, &protocol)) owners[number + "/" + protocol] = other.name;
-        }
-      }
-    }
-    for (const auto& [name, service] : object_at(app_.package.composition.document, "services").items()) {
-      for (const nlohmann::json& port : list_at(service, "ports")) {
-        if (!port.is_string() || !RE2::FullMatch(port.get<std::string>(), kOnAllNodes, &number, &protocol)) continue;
-        const auto owner = owners.find(number + "/" + (protocol.empty() ? "tcp" : protocol));
-        if (owner != owners.end())
-          return refuse(fmt::format("{} can't publish port {}", name, owner->first),
-                        fmt::format("The application {} has it. Publish another port.", owner->second));
-      }
-    }
-    return {};
-  }
-
   // Only the cluster directory tells whether the list of applications was deleted on purpose.
   Status<> check_lost_listing() {
     const AppReport* app = find_app(report_, app_.name);
@@ -149,106 +96,71 @@ class DeployChecks {
                               app_.name));
   }
 
-  // The swarm leader repeats these checks.
-  Status<> check_hosts() const {
-    const node::Composition& composition = app_.package.composition;
-    if (!report_.time.empty() && !report_.domain && node::has_public_services(composition))
-      return agent_too_old("the label terrace.https");
-    if (!report_.time.empty() && !report_.more_domains && node::has_route_options(composition))
-      return agent_too_old("the paths, redirects and timeouts of terrace.https");
-    TRY(checked(node::check_hosts_are_free(app_.name, composition, owners_of_hosts(report_))));
-    return apps_.settings() ? checked(node::check_certificate(composition, apps_.settings()->https)) : Status<>();
-  }
-
-  // Compose shares a volume that two projects name alike. But one service that is deployed twice would corrupt it.
-  Status<> check_volumes_of_others() {
-    if (!report_.data) return {};
-    const std::vector<VolumeReport>& copies = report_.data->volumes;
-    const nlohmann::json& document = app_.package.composition.document;
-    std::set<std::string> added;
-    for (const auto& [key, definition] : object_at(document, "volumes").items()) {
-      if (!flag_at(definition, "external")) added.insert(node::docker_name(app_.name, key, definition));
-    }
-    for (const VolumeReport& copy : copies) {
-      if (copy.app == app_.name && !copy.services.empty()) added.erase(copy.name);
-    }
-    for (const node::VolumeUser& user : node::users_in(document, app_.name, {})) {
-      for (const VolumeReport& copy : copies) {
-        if (copy.app == app_.name || !copy.is_used || !added.contains(copy.name) || !user.volumes.contains(copy.name))
-          continue;
-        const std::string what = fmt::format("{} would share {} with {}", user.name, copy.name, copy.app);
-        const char* advice = "Give the volume another name. If both are to have the same files, declare it external.";
-        if (copy.services.contains(user.name)) return refuse(what, advice);
-        warn(what + ". " + advice);
-      }
-    }
-    return {};
-  }
-
   void warn(std::string text) {
     std::vector<std::string>& warnings = app_.package.warnings;
     if (std::ranges::count(warnings, text) == 0) apps_.reporter.caution(warnings.emplace_back(std::move(text)));
   }
 
-  // The warnings of the files don't know the scales.
-  Status<> check_replicas() {
-    const nlohmann::json& document = app_.package.composition.document;
-    const bool has_old_leader = !report_.time.empty() && !report_.features.contains(feature::kVolumeCopies);
-    const node::VolumeUsers written = node::users_in(document, app_.name, {});
-    for (node::VolumeUser& user :
-         node::users_in(document, app_.name, desired_.is_removed ? Scales() : desired_.scales)) {
-      if (user.is_colocated && has_old_leader)
-        return agent_too_old(std::string("the label ") + compose::kColocateLabel);
-      std::erase_if(user.volumes, std::not_fn(node::is_named_volume));
-      if (user.volumes.empty() || user.wanted_nodes() == 1 || node::find_user(written, user.name)->wanted_nodes() > 1)
-        continue;
-      warn(compose::separate_copies_warning(user.name, user.volumes));
-    }
-    if (has_old_leader && node::groups_of(written).size() < written.size())
+  void warn_of_old_leader() {
+    const auto has_order = [](const auto& each) { return !each.second.dependencies.empty(); };
+    if (app::leader_lacks(report_, feature::kHealthyOrder) &&
+        std::ranges::any_of(app::read_services(composition_), has_order))
+      warn("The swarm leader's agent is too old to wait for service_healthy. Run \"terrace roll etcd\".");
+    if (!app::leader_lacks(report_, feature::kVolumeCopies)) return;
+    const app::VolumeUsers users = app::users_in(composition_, app_.name, {});
+    if (app::groups_of(users).size() < users.size())
       warn(
           "The swarm leader's agent is too old to place services together that share a volume. Run \"terrace roll "
           "etcd\".");
-    return {};
+  }
+
+  // The warnings of the files don't know the scales.
+  void warn_of_separate_copies() {
+    const app::VolumeUsers written = app::users_in(composition_, app_.name, {});
+    for (app::VolumeUser& user : app::users_in(composition_, app_.name, scales_)) {
+      std::erase_if(user.volumes, std::not_fn(app::is_named_volume));
+      if (user.volumes.empty() || user.wanted_nodes() == 1 || app::find_user(written, user.name)->wanted_nodes() > 1)
+        continue;
+      warn(compose::separate_copies_warning(user.name, user.volumes));
+    }
+  }
+
+  void warn_of_volumes() {
+    if (report_.data) {
+      for (const app::SharedUse& each : app::new_shared_uses(app_.name, composition_, report_.data->volumes))
+        warn(each.problem.summary + ". " + each.problem.detail);
+    }
+    for (const std::string& each : image_volume_warnings(report_, app_.name)) warn(each);
+    if (!plan_.running) return;
+    const std::map<std::string, app::AppVolume> before = app::read_volumes(app_.name, plan_.running->composition);
+    for (const auto& [key, volume] : app::read_volumes(app_.name, composition_)) {
+      if (!before.contains(key) || before.at(key).is_shared == volume.is_shared) continue;
+      warn(fmt::format("The volume {} becomes {}. Its data is not moved, and stays on {}.", key,
+                       volume.is_shared ? "shared" : "local", volume.is_shared ? "its nodes" : "the file system"));
+    }
   }
 
   // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to
   // the swarm leader.
   Status<> check_stored_secrets() {
     std::set<std::string> keys;
-    for (const auto& [key, secret] : app_.package.composition.secrets) {
+    for (const auto& [key, secret] : composition_.secrets) {
       if (!app_.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
     }
     const Cluster& cluster = apps_.cluster;
-    const Result<SecretVersions> stored =
-        apps_.run("Reading the secrets",
-                  node::read_secret_versions(cluster.aws().client(), cluster.values.name, app_.name, keys));
+    const Result<SecretVersions> stored = apps_.run(
+        "Reading the secrets", app::read_secret_versions(cluster.aws().client(), cluster.values.name, app_.name, keys));
     if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
     const ListedApp* listed = apps_.listed(app_.name);
-    if (listed != nullptr && listed->database && keys.erase(node::kDatabaseSecret) > 0)
-      plan_.awaits_database = stored.ok() ? !stored->contains(node::kDatabaseSecret) : plan_.running_name.empty();
+    if (listed != nullptr && listed->database && keys.erase(app::kDatabaseSecret) > 0)
+      plan_.awaits_database = stored.ok() ? !stored->contains(app::kDatabaseSecret) : plan_.running_name.empty();
     for (const std::string& key : keys) {
       if (stored.ok() && !stored->contains(key))
         return refuse(fmt::format("{} has no secret {}", app_.name, key),
                       fmt::format("Set it with \"terrace apps secret set {} {}\".{}", app_.name, key,
-                                  key == node::kDatabaseSecret ? kDatabaseAdvice : ""));
+                                  key == app::kDatabaseSecret ? kDatabaseAdvice : ""));
     }
     return {};
-  }
-
-  Status<> check_against_running() {
-    if (!plan_.running) return {};
-    warn_of_shared_volumes(plan_.running->composition);
-    return checked(node::check_change(app_.name, plan_.running->composition, app_.package.composition));
-  }
-
-  void warn_of_shared_volumes(const node::Composition& running) {
-    const nlohmann::json& before = object_at(running.document, "volumes");
-    for (const auto& [name, volume] : object_at(app_.package.composition.document, "volumes").items()) {
-      const bool is_shared = compose::is_shared_volume(volume);
-      if (!before.contains(name) || compose::is_shared_volume(before[name]) == is_shared) continue;
-      warn(fmt::format("The volume {} becomes {}. Its data is not moved, and stays on {}.", name,
-                       is_shared ? "shared" : "local", is_shared ? "its nodes" : "the file system"));
-    }
   }
 
   Status<> find_changed_secrets() {
@@ -256,14 +168,14 @@ class DeployChecks {
     plan_.stored_secrets.clear();
     const SecretVersions held = plan_.running ? plan_.running->stored.version.secrets : SecretVersions();
     for (const auto& [key, value] : app_.secrets) {
-      Result<std::optional<node::SecretValue>> read = apps_.read_parameter(apps_.parameter_of(app_.name, key));
+      Result<std::optional<app::SecretValue>> read = apps_.read_parameter(apps_.parameter_of(app_.name, key));
       if (!read.ok() && read.error().code == Error::kDenied)
         return refuse(
             "These credentials may not store the secret " + key,
             fmt::format("Its value comes from the application's files. Give it \"external: true\" instead, and have an "
                         "operator run \"terrace apps secret set {} {}\".",
                         app_.name, key));
-      std::optional<node::SecretValue> stored = TRY(std::move(read));
+      std::optional<app::SecretValue> stored = TRY(std::move(read));
       TRY(check_unmanaged(apps_, app_.name, key));
       if (!stored || stored->value != value || (held.contains(key) && held.at(key) != stored->version))
         plan_.changed_secrets.insert(key);
@@ -275,8 +187,9 @@ class DeployChecks {
   Apps& apps_;
   DeployPlan& plan_;
   LocalApp& app_;
+  const app::Composition& composition_;
   const AppsReport& report_;
-  const DesiredApp& desired_;
+  const Scales scales_;  // a removed application has forgotten its own
 };
 
 }  // namespace
@@ -305,7 +218,7 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   plan.folder = folder.path();
   plan.origin = folder.origin(apps.variables(folder.folder_name()));
   const std::string name = plan.app.name = TRY(choose_name(apps, folder, plan.origin));
-  if (node::check_app_name(name).ok()) TRY(refresh_deploy(apps, plan));
+  if (app::check_app_name(name).ok()) TRY(refresh_deploy(apps, plan));
   plan.app = TRY(checked(folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)))));
   report_warnings(apps.reporter, plan.app.package);
   return plan;

@@ -11,8 +11,8 @@
 namespace terrace::cluster {
 
 struct DeployedVersion {
-  node::StoredVersion stored;
-  node::Composition composition;
+  app::StoredVersion stored;
+  app::Composition composition;
 };
 
 struct DeployPlan {
@@ -23,12 +23,11 @@ struct DeployPlan {
   AppsReport report;
   std::string running_name;  // empty if the application is not deployed
   std::optional<DeployedVersion> running;
-  std::set<std::string> builds;                             // the services whose images are built
-  std::map<std::string, node::SecretValue> stored_secrets;  // the current values in SSM, by key
+  std::set<std::string> builds;                            // the services whose images are built
+  std::map<std::string, app::SecretValue> stored_secrets;  // the current values in SSM, by key
   std::set<std::string> changed_secrets;
   bool awaits_database = false;
   bool unlists = false;
-  std::string commit;  // as in Origin
 };
 
 // Reads the project, and what the cluster has of it.

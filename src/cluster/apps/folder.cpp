@@ -5,10 +5,7 @@
 #include <filesystem>
 #include <set>
 #include "base/encoding.h"
-#include "base/json_fields.h"
 #include "cluster/apps/project_files.h"
-#include "compose/merge.h"
-#include "compose/stack.h"
 
 namespace terrace::cluster {
 
@@ -54,7 +51,7 @@ Status<AppProblem> resolve(const char* option, std::vector<std::string>& paths, 
 }
 
 Status<AppProblem> check_name(const std::string& name) {
-  const Status<AppProblem> checked = node::check_app_name(name);
+  const Status<AppProblem> checked = app::check_app_name(name);
   if (checked.ok()) return {};
   return Failure{AppProblem{checked.error().summary, checked.error().detail + " Choose another name with -name."}};
 }
@@ -135,10 +132,10 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
   const FileReader read = std::bind_front(&FolderReader::read, &files);
   ProjectFiles local(path(), files, *tree_, options_.uploads);
   const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier)};
-  node::AppPackage package = TRY(node::package_application(name, read, with_assignments(variables), options));
+  app::AppPackage package = TRY(app::package_application(name, read, with_assignments(variables), options));
   for (const auto& [variable, value] : with_assignments({}))
     std::erase(package.warnings, variable + " in .env is not used.");
-  std::map<std::string, std::string> secrets = TRY(node::read_secret_values(package, read));
+  std::map<std::string, std::string> secrets = TRY(app::read_secret_values(package, read));
   for (const char* variable : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
     if (host_.has_variable(variable))
       package.warnings.push_back(
@@ -148,7 +145,7 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
   return LocalApp{name, version, std::move(package), std::move(secrets)};
 }
 
-void report_warnings(Reporter& reporter, const node::AppPackage& package) {
+void report_warnings(Reporter& reporter, const app::AppPackage& package) {
   for (const std::string& each : package.translations) reporter.note(each);
   std::string harmless;
   for (const std::string& each : package.warnings) {
@@ -158,28 +155,6 @@ void report_warnings(Reporter& reporter, const node::AppPackage& package) {
   for (const std::string& each : package.warnings) {
     if (!package.harmless.contains(each)) reporter.caution(each);
   }
-}
-
-nlohmann::json describe_version(const node::Composition& composition) {
-  nlohmann::json description = nlohmann::json::object();
-  for (const auto& [part, entries] : composition.document.items()) {
-    if (!entries.empty()) description[part] = entries;
-  }
-  for (nlohmann::json& service : description["services"]) {
-    for (const nlohmann::json& each : compose::take_member(service, compose::kSecretVariablesKey))
-      service["environment"][text_at(each, "variable")] = "secret://" + text_at(each, "source");
-    if (service["deploy"]["labels"].empty()) service["deploy"].erase("labels");
-    if (service["deploy"].empty()) service.erase("deploy");
-  }
-  for (const auto& [key, text] : composition.configs) {
-    const bool is_text = to_utf8(text) == text;
-    description["configs"][key][is_text ? "content" : "sha256"] = is_text ? text : hex_encode(sha256(text));
-  }
-  for (const auto& [key, secret] : composition.secrets) {
-    nlohmann::json& entry = description["secrets"][key] = {{"external", true}, {"name", secret.parameter}};
-    if (!secret.template_driver.empty()) entry["template_driver"] = secret.template_driver;
-  }
-  return description;
 }
 
 }  // namespace terrace::cluster

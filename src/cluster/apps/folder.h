@@ -5,16 +5,16 @@
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
+#include "app/versions/package.h"
 #include "cluster/apps/work_tree.h"
 #include "cluster/host.h"
-#include "node/apps/versions/package.h"
 
 namespace terrace::cluster {
 
 struct LocalApp {
   std::string name;
   std::string version;
-  node::AppPackage package;
+  app::AppPackage package;
   std::map<std::string, std::string> secrets;  // the values from its files and variables, by key
 };
 
@@ -61,9 +61,6 @@ class AppFolder {
 };
 
 // Reports the translations and the warnings of a project, with the harmless ones as one group.
-void report_warnings(Reporter& reporter, const node::AppPackage& package);
-
-// Returns what Docker gets of a version, with the contents of its configs. Secrets appear by their keys only.
-nlohmann::json describe_version(const node::Composition& composition);
+void report_warnings(Reporter& reporter, const app::AppPackage& package);
 
 }  // namespace terrace::cluster

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/admission/image_fit.h"
+#include "app/registry/built_tags.h"
+#include "app/registry/ecr_login.h"
 #include "base/json_fields.h"
 #include "cluster/apps/secrets.h"
 #include "compose/syntax.h"
-#include "node/apps/registry/built_tags.h"
-#include "node/apps/registry/ecr_login.h"
-#include "node/apps/tasks/image_fit.h"
 
 namespace terrace::cluster {
 
@@ -16,13 +16,15 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Returns the image that terrace has built for the running version, or an empty string.
-std::string built_image(const Apps& apps, const DeployPlan& plan, const std::string& service) {
+// Returns the images that terrace has built for the running version.
+PinnedImages built_images(const Apps& apps, const DeployPlan& plan) {
+  PinnedImages images;
   const ListedApp* listed = apps.listed(plan.app.name);
-  if (listed == nullptr || !plan.running) return {};
-  const Json& services = object_at(plan.running->composition.document, "services");
-  const std::string image = text_at(object_at(services, service.c_str()), "image");
-  return image.starts_with(listed->repository + "@") ? image : "";
+  if (listed == nullptr || !plan.running) return images;
+  for (const auto& [name, service] : app::read_services(plan.running->composition)) {
+    if (service.image.starts_with(listed->repository + "@")) images[name] = service.image;
+  }
+  return images;
 }
 
 // Returns whether the cluster has pulled an image of that repository for the running version.
@@ -34,8 +36,8 @@ bool has_pulled(const DeployPlan& plan, const std::string& image) {
 }
 
 Result<RegistryLogin> log_in(const Apps& apps, const std::string& repository) {
-  node::Login login = TRY(apps.run("Logging in to the registry", node::read_ecr_login(apps.cluster.aws().client())));
-  return RegistryLogin{node::registry_of(repository), std::move(login.credentials)};
+  app::Login login = TRY(apps.run("Logging in to the registry", app::read_ecr_login(apps.cluster.aws().client())));
+  return RegistryLogin{app::registry_of(repository), std::move(login.credentials)};
 }
 
 Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, const std::string& service) {
@@ -52,7 +54,7 @@ Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, 
   // A registry that denies the operator may let the cluster in.
   if (presence == Buildx::Presence::kDenied) return has_login(apps, image, listed == nullptr);
   if (presence != Buildx::Presence::kUnknown) return presence == Buildx::Presence::kPresent;
-  if (!built_image(apps, plan, service).empty()) return false;
+  if (built_images(apps, plan).contains(service)) return false;
   apps.reporter.caution(fmt::format("docker buildx can't tell whether {} can be pulled.", image));
   return true;
 }
@@ -68,7 +70,7 @@ Result<std::set<std::string>> worker_platforms(const Apps& apps, const AppsRepor
     for (const Json& group : list_at(found, "AutoScalingGroups")) {
       for (const Json& instance : list_at(group, "Instances")) {
         const std::string type = text_at(instance, "InstanceType");
-        if (!type.empty()) names.insert(node::registry_name(architecture_of_type(type)));
+        if (!type.empty()) names.insert(app::registry_name(architecture_of_type(type)));
       }
     }
   }
@@ -80,7 +82,7 @@ Result<std::set<std::string>> worker_platforms(const Apps& apps, const AppsRepor
 }
 
 Status<> use_images(LocalApp& app, const PinnedImages& images) {
-  TRY(checked(node::set_images(app.name, app.package, images)));
+  TRY(checked(app::set_images(app.name, app.package, images)));
   app.version = version_of(app.package.files);
   return {};
 }
@@ -104,11 +106,10 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
 
 Status<> use_running_images(const Apps& apps, DeployPlan& plan) {
   if (plan.builds.empty()) return {};
+  const PinnedImages built = built_images(apps, plan);
   PinnedImages images;
-  for (const std::string& service : plan.builds) {
-    const std::string built = built_image(apps, plan, service);
-    images[service] = built.empty() ? apps.listed(plan.app.name)->repository : built;
-  }
+  for (const std::string& service : plan.builds)
+    images[service] = built.contains(service) ? built.at(service) : apps.listed(plan.app.name)->repository;
   return use_images(plan.app, images);
 }
 
@@ -116,11 +117,11 @@ Status<> build_images(Apps& apps, const Buildx& buildx, const BuildOptions& opti
   const std::string& repository = apps.listed(plan.app.name)->repository;
   Bake bake{plan.app.name, plan.folder, plan.app.package.builds, {}, options.platforms, TRY(log_in(apps, repository))};
   if (bake.platforms.empty()) bake.platforms = TRY(worker_platforms(apps, plan.report));
+  PinnedImages before = built_images(apps, plan);
   std::map<Json, std::string> builders;  // the first service with each definition
   for (const std::string& service : plan.builds) {
     if (builders.emplace(bake.builds.services.at(service).definition, service).second)
-      bake.targets[service] = {repository + ":" + node::built_tag(apps.cluster.aws_time(), service),
-                               built_image(apps, plan, service)};
+      bake.targets[service] = {repository + ":" + app::built_tag(apps.cluster.aws_time(), service), before[service]};
   }
   apps.reporter.note(fmt::format("Building {} for {}", fmt::join(plan.builds, ", "), fmt::join(bake.platforms, ", ")));
   const std::map<std::string, std::string> digests = TRY(buildx.bake(bake));

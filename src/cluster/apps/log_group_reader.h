@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "app/log_selection.h"
 #include "aws/client.h"
-#include "node/apps/tasks/logs.h"
 
 namespace terrace::cluster {
 

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 #include <algorithm>
+#include "app/compat/compose.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/wait.h"
 #include "cluster/wake_nodes.h"
-#include "node/apps/compat/compose.h"
 
 namespace terrace::cluster {
 
@@ -71,7 +71,7 @@ class LogListing {
 
   // Neither CloudWatch nor an older agent searches, so show() does.
   LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
-    LogRequest request = selection(node::is_search(selection(0)) ? kMaxLogLines : options_.tail);
+    LogRequest request = selection(app::is_search(selection(0)) ? kMaxLogLines : options_.tail);
     request.service = service;
     LogReader reader(apps_, std::move(request));
     if (is_in_group) reader.use_group(sources_.group, std::move(services));
@@ -106,9 +106,9 @@ class LogListing {
 
   Status<> show(LogReader reader) {
     LogResponse first = TRY(reader.next());
-    if (!leader_searches_ && !reader.uses_group() && node::is_search(selection(0)))
+    if (!leader_searches_ && !reader.uses_group() && app::is_search(selection(0)))
       apps_.reporter.caution("The swarm leader has an older agent, so only the last MiB of the logs is searched.");
-    if (first.lines.empty() && reader.uses_group() && options_.since.empty() && !node::is_search(selection(0)))
+    if (first.lines.empty() && reader.uses_group() && options_.since.empty() && !app::is_search(selection(0)))
       apps_.reporter.note(
           fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
                       "cluster.tfvars, add -from-nodes.",
@@ -119,7 +119,7 @@ class LogListing {
   Status<> show(LogReader& reader, LogResponse response) {
     size_t width = 0;
     for (int tail = options_.tail;; tail = kMaxLogLines) {
-      if (node::is_search(selection(tail))) node::select_lines(selection(tail), &response.lines);
+      if (app::is_search(selection(tail))) app::select_lines(selection(tail), &response.lines);
       for (const LogLine& line : response.lines) {
         if (line.request) width = std::max(width, line.task.size());  // the columns of requests are aligned at once
       }
@@ -163,13 +163,13 @@ Result<LogSources> find_log_sources(Apps& apps, const std::string& app, const st
   const ListedApp* listed = apps.listed(app);
   if (listed == nullptr) return sources;
   sources.group = listed->log_group;
-  const std::optional<node::StoredVersion> stored = TRY(apps.read_version(app, version));
+  const std::optional<app::StoredVersion> stored = TRY(apps.read_version(app, version));
   if (!stored) return sources;
-  const Result<node::Composition, AppProblem> composition =
-      node::read_composition(app, stored->version.files, apps.variables(app));
+  const Result<app::Composition, AppProblem> composition =
+      app::read_composition(app, stored->version.files, apps.variables(app));
   if (!composition.ok()) return sources;
-  for (const auto& [name, service] : object_at(composition->document, "services").items()) {
-    if (service.contains("logging")) sources.own_logging.insert(name);
+  for (const auto& [name, service] : app::read_services(*composition)) {
+    if (service.has_logging) sources.own_logging.insert(name);
   }
   return sources;
 }

@@ -6,13 +6,13 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include "app/log_selection.h"
 #include "cluster/apps/apps.h"
 #include "cluster/apps/log_group_reader.h"
-#include "node/apps/tasks/logs.h"
 
 namespace terrace::cluster {
 
-inline constexpr int kMaxLogLines = node::kMaxLogLines;
+inline constexpr int kMaxLogLines = app::kMaxLogLines;
 inline constexpr Duration kTaskOutputAge = std::chrono::hours(1);
 
 // Where the lines of an application's services are.

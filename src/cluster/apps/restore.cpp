@@ -7,6 +7,12 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "app/admission/admission.h"
+#include "app/backups/backup_bucket.h"
+#include "app/backups/backup_keys.h"
+#include "app/backups/restore_scope.h"
+#include "app/backups/restored_copies.h"
+#include "app/volumes/copies.h"
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
@@ -15,14 +21,6 @@
 #include "cluster/apps/secrets.h"
 #include "cluster/data_requests.h"
 #include "compose/files.h"
-#include "node/apps/data/backup_bucket.h"
-#include "node/apps/data/backup_keys.h"
-#include "node/apps/data/restore_scope.h"
-#include "node/apps/data/restored_copies.h"
-#include "node/apps/deploy/admission.h"
-#include "node/apps/deploy/render.h"
-#include "node/apps/tasks/public_services.h"
-#include "node/apps/volumes/copies.h"
 
 namespace terrace::cluster {
 
@@ -45,7 +43,7 @@ Result<std::vector<AppBackup>> named_backups(std::vector<AppBackup> backups, con
   const std::string advice = fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
                                          options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
   std::erase_if(backups, [&](const AppBackup& each) { return !each.id.starts_with(options.backup); });
-  if (backups.empty() || (options.backup.empty() && node::default_backup(backups, {}) == nullptr))
+  if (backups.empty() || (options.backup.empty() && app::default_backup(backups, {}) == nullptr))
     return refuse(fmt::format("{} has no backup{}{}", options.app, options.backup.empty() ? "" : " ", options.backup),
                   advice);
   if (backups.size() > 1 && !options.backup.empty())
@@ -63,7 +61,7 @@ class Restore {
         source_(cluster_.aws().client(), backup_bucket(apps, options.from), advised) {}
 
   Result<RequestedRestore> run() {
-    TRY(checked(node::check_app_name(target_)));
+    TRY(checked(app::check_app_name(target_)));
     const std::vector<AppBackup> backups =
         TRY(named_backups(TRY(list_backups(apps_, source_.bucket(), options_.app)), options_));
     report_ = TRY(data_report(apps_, true));
@@ -89,7 +87,7 @@ class Restore {
                         .skips_backup = options_.consent.skips_backup || options_.scope.is_for_lost,
                         .copies = copies_,
                         .scope = options_.scope};
-    node::narrow_restore(request, present_.volumes);
+    app::narrow_restore(request, present_.volumes);
     copies_ = request.copies.value();
     if (!options_.scope.is_whole()) requested.undo = overwritten_parts();
     TRY(check_copies());
@@ -120,9 +118,9 @@ class Restore {
     if ((!options_.scope.is_whole() || options_.takes_secrets) && !knows_copies())
       return agent_too_old("-volume, -database, -lost and -secrets");
     backup_ =
-        options_.backup.empty() ? *node::default_backup(backups, wanted_parts(options_, report_)) : backups.front();
+        options_.backup.empty() ? *app::default_backup(backups, wanted_parts(options_, report_)) : backups.front();
     for (const std::string& part : options_.scope.only) {
-      if (!node::parts_of(backup_).contains(part))
+      if (!app::parts_of(backup_).contains(part))
         return refuse(fmt::format("The backup {} does not have {}", backup_.id, part),
                       "It has " + contents_of(backup_) + ".");
     }
@@ -154,21 +152,21 @@ class Restore {
   }
 
   Status<> import_password() const {
-    const std::string name = node::imported_password_parameter(cluster_.values.name, backup_.app, backup_.key);
+    const std::string name = app::imported_password_parameter(cluster_.values.name, backup_.app, backup_.key);
     TRY(apps_.write_parameter(name, password_.text, "Password of restored backups", false));
     return {};
   }
 
   Status<> read_application() {
     Result<BackedUpApp> read =
-        apps_.run("Reading the backup's version", node::read_backed_up_app(source_, backup_, password_.text));
+        apps_.run("Reading the backup's version", app::read_backed_up_app(source_, backup_, password_.text));
     if (!read.ok() && deployed() != nullptr && target_ == backup_.app && !options_.takes_secrets) {
       apps_.reporter.caution("It is unknown whether the backup has other secrets. " + sentences_of(read.error()));
       return {};
     }
     application_ = TRY(std::move(read));
     const ListedApp* listed = apps_.listed(target_);
-    if (listed != nullptr && listed->database) application_.secrets.erase(node::kDatabaseSecret);
+    if (listed != nullptr && listed->database) application_.secrets.erase(app::kDatabaseSecret);
     return {};
   }
 
@@ -177,9 +175,9 @@ class Restore {
     for (const auto& [name, secret] : composition_.secrets) {
       const std::string& key = secret.parameter;
       if (!application_.secrets.contains(key)) continue;
-      const std::optional<node::SecretValue> present = TRY(
+      const std::optional<app::SecretValue> present = TRY(
           apps_.run("Reading the secret " + key,
-                    node::read_secret(cluster_.aws().client(), apps_.parameter_of(target_, key), held_secrets_[key])));
+                    app::read_secret(cluster_.aws().client(), apps_.parameter_of(target_, key), held_secrets_[key])));
       // After a value was rejected, the tasks have an earlier one.
       const bool is_unknown =
           deployed() != nullptr && (!present || std::ranges::count(deployed()->rejected_secrets, key) > 0);
@@ -202,10 +200,8 @@ class Restore {
 
   Status<> check_application() {
     use_own_images();
-    composition_ = TRY(checked(node::read_composition(target_, application_.version.files, apps_.variables(target_))));
-    Status<AppProblem> fits = node::check_hosts_are_free(target_, composition_, owners_of_hosts(report_));
-    if (fits.ok() && apps_.settings()) fits = node::check_certificate(composition_, apps_.settings()->https);
-    if (fits.ok()) fits = node::check_listed(target_, composition_, apps_.listed(target_));
+    composition_ = TRY(checked(app::read_composition(target_, application_.version.files, apps_.variables(target_))));
+    const Status<AppProblem> fits = app::admit(target_, composition_, apps_.admission_facts(report_));
     if (fits.ok()) return {};
     return refuse(
         fmt::format("The backup's version can't be deployed as {}", target_),
@@ -275,38 +271,33 @@ class Restore {
   }
 
   Status<> read_running_version() {
-    const std::optional<node::StoredVersion> stored = TRY(apps_.read_version(target_, deployed()->version));
+    const std::optional<app::StoredVersion> stored = TRY(apps_.read_version(target_, deployed()->version));
     if (!stored)
       return Failure{action_failed("Reading version " + deployed()->version, "it is missing or damaged in the bucket")};
     held_secrets_ = stored->version.secrets;
-    composition_ = TRY(checked(node::read_composition(target_, stored->version.files, apps_.variables(target_))));
+    composition_ = TRY(checked(app::read_composition(target_, stored->version.files, apps_.variables(target_))));
     return {};
   }
 
   Status<> match_copies() {
     const Scales& scales = deployed() == nullptr ? application_.scales : deployed()->scales;
-    present_ = {target_,
-                node::users_in(composition_.document, target_, scales),
-                report_.data.value().volumes,
-                {},
-                options_.node};
+    present_ = {target_, app::users_in(composition_, target_, scales), report_.data.value().volumes, {}, options_.node};
     for (VolumeReport& each : present_.volumes) {
-      if (each.id.empty()) each.id = node::copy_id(each.name, each.instance);
+      if (each.id.empty()) each.id = app::copy_id(each.name, each.instance);
     }
     if (target_ != backup_.app) {
-      const node::Composition source =
-          TRY(checked(node::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
-      present_.names =
-          TRY(node::names_in_copy(backup_.app, source.document, target_, composition_.document, deployed() != nullptr));
+      const app::Composition source =
+          TRY(checked(app::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
+      present_.names = TRY(app::names_in_copy(backup_.app, source, target_, composition_, deployed() != nullptr));
     }
-    copies_ = TRY(node::match_copies(backup_, present_));
+    copies_ = TRY(app::match_copies(backup_, present_));
     return {};
   }
 
   Status<> check_copies() const {
     for (const RestoredCopy& copy : copies_) {
       const bool is_plain =
-          options_.node.empty() && copy.name == node::renamed_volume(copy.source, backup_.app, target_);
+          options_.node.empty() && copy.name == app::renamed_volume(copy.source, backup_.app, target_);
       if (!is_plain && !knows_copies()) return agent_too_old("this restore");
       TRY(check_stoppable(present_.volumes, target_, copy.name));
     }
@@ -321,7 +312,7 @@ class Restore {
                          each.bytes ? " (" + size_text(*each.bytes) + ")" : "");
       if (!each.services.empty()) text += fmt::format(", for {}", fmt::join(each.services, ", "));
     }
-    if (node::copies_in(backup_, copy.source).size() == 1) return text;
+    if (app::copies_in(backup_, copy.source).size() == 1) return text;
     return text + ", by the copy from " +
            std::ranges::find(backup_.parts, copy.snapshot, &BackupPart::snapshot)->instance;
   }
@@ -333,7 +324,7 @@ class Restore {
           return copy.source == volume && copy.snapshot == part.snapshot;
         };
         const std::string name = present_.names.contains(volume) ? present_.names.at(volume) : volume;
-        if (!node::volumes_of(present_.users).contains(name)) {
+        if (!app::volumes_of(present_.users).contains(name)) {
           apps_.reporter.caution(volume + " is left out, because no service of this version mounts it.");
         } else if (std::ranges::none_of(copies_, is_it)) {
           apps_.reporter.caution(fmt::format(
@@ -378,7 +369,7 @@ class Restore {
     AppVersion& version = application_.version;
     for (const auto& [key, value] : application_.secrets) {
       const std::string parameter = apps_.parameter_of(target_, key);
-      const std::optional<node::SecretValue> present = TRY(apps_.read_parameter(parameter));
+      const std::optional<app::SecretValue> present = TRY(apps_.read_parameter(parameter));
       const std::string stored =
           present ? present->version
                   : TRY(apps_.write_parameter(parameter, value, "Secret of the application " + target_, false));
@@ -386,9 +377,8 @@ class Restore {
     }
     request.first.version = TRY(apps_.add_version(target_, version_of(version.files), version));
     request.scales = application_.scales;
-    for (const auto& [name, service] : object_at(composition_.document, "services").items()) {
-      if (!node::is_idle(service) && !text_at(object_at(service, "deploy"), "mode").starts_with("global"))
-        request.first.scales[name] = 0;
+    for (const auto& [name, service] : app::read_services(composition_)) {
+      if (!service.is_idle() && !service.is_global()) request.first.scales[name] = 0;
     }
     return {};
   }
@@ -404,8 +394,8 @@ class Restore {
   BackedUpApp application_;
   SecretVersions held_secrets_;                       // by the running version
   std::map<std::string, std::string> other_secrets_;  // the backup's values that differ, by key
-  node::Composition composition_;                     // that it runs afterwards
-  node::RestoreTarget present_;
+  app::Composition composition_;                      // that it runs afterwards
+  app::RestoreTarget present_;
   std::vector<RestoredCopy> copies_;
 };
 

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/restore_scope.h"
 #include "compose/files.h"
-#include "node/apps/data/restore_scope.h"
 
 namespace terrace::cluster {
 
@@ -11,7 +11,7 @@ Result<std::string> running_restore(Reporter& reporter, const DataReport& data, 
   for (const DataJobReport& job : data.jobs) {
     if (job.app != restore.app || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
     const std::string doing =
-        fmt::format("{} is being restored from {}{}", job.app, job.source, node::scope_options(job.scope));
+        fmt::format("{} is being restored from {}{}", job.app, job.source, app::scope_options(job.scope));
     if (job.source != restore.source || job.scope != restore.scope) {
       if (!job.is_starting)
         return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place.");
@@ -32,7 +32,7 @@ std::string restore_job_id(const Cluster& cluster, const DataReport& data, const
   // The leader forgets a job after two hours, and its ID must not come again.
   const auto hour = std::chrono::floor<std::chrono::hours>(cluster.aws_time()).count();
   return short_hash(fmt::format("{} {} {} {}{}", restore.app, restore.source, previous, hour,
-                                node::scope_options(restore.scope)))
+                                app::scope_options(restore.scope)))
       .substr(0, 8);
 }
 

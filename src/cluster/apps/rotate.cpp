@@ -22,8 +22,7 @@ struct DatabaseSecret {
 };
 
 Result<DatabaseSecret> read_database_secret(Apps& apps, const std::string& app) {
-  const std::optional<node::SecretValue> value =
-      TRY(apps.read_parameter(apps.parameter_of(app, node::kDatabaseSecret)));
+  const std::optional<app::SecretValue> value = TRY(apps.read_parameter(apps.parameter_of(app, app::kDatabaseSecret)));
   // After the secret, because a password is recorded before it is stored.
   const DatabaseRecord record = TRY(read_database_record(apps, app));
   TRY(apps.read_settings());
@@ -54,7 +53,7 @@ Result<bool> is_rotated(const std::string& name, const DatabaseRecord& record, b
 }  // namespace
 
 Status<> check_unmanaged(Apps& apps, const std::string& app, const std::string& key) {
-  if (key != node::kDatabaseSecret) return {};
+  if (key != app::kDatabaseSecret) return {};
   const DatabaseSecret secret = TRY(read_database_secret(apps, app));
   if (!secret.is_listed || secret.is_set_by_hand) return {};
   return refuse(
@@ -71,9 +70,9 @@ Result<Rotation> request_rotation(Apps& apps, const std::string& app, std::optio
                               "\"terrace up applications\".",
                               app));
   if (secret.is_set_by_hand)
-    return refuse(fmt::format("{} of {} was set by hand", node::kDatabaseSecret, app),
+    return refuse(fmt::format("{} of {} was set by hand", app::kDatabaseSecret, app),
                   fmt::format("To replace it with a managed one, run \"terrace apps secret remove {} {}\".", app,
-                              node::kDatabaseSecret));
+                              app::kDatabaseSecret));
   if (secret.record.current.serial == 0)
     return refuse(fmt::format("The database of {} does not exist yet", app), "To see why, run \"terrace apps\".");
   const AppsReport report = TRY(apps.report());

@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "app/registry/logins.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/parameters.h"
-#include "node/apps/registry/logins.h"
 
 namespace terrace::cluster {
 
@@ -34,15 +34,15 @@ Result<bool> delete_parameter(const Apps& apps, const std::string& parameter) {
 }
 
 bool uses_secret(const Apps& apps, const std::string& app, const AppVersion& version, const std::string& key) {
-  const Result<node::Composition, AppProblem> composition =
-      node::read_composition(app, version.files, apps.variables(app));
+  const Result<app::Composition, AppProblem> composition =
+      app::read_composition(app, version.files, apps.variables(app));
   return !composition.ok() ||
          std::ranges::any_of(composition->secrets, [&](const auto& each) { return each.second.parameter == key; });
 }
 
 // Lets `change` edit the registry passwords, and stores them.
 Status<> change_logins(Apps& apps, const std::function<Status<>(Json&)>& change) {
-  const std::string parameter = node::logins_parameter(apps.cluster.values.name);
+  const std::string parameter = app::logins_parameter(apps.cluster.values.name);
   const std::optional<std::string> known =
       TRY(apps.run("Reading " + parameter, read_parameter(apps.cluster.aws(), parameter)));
   Json logins = checked_json(known.value_or("{}"));
@@ -58,7 +58,7 @@ Status<> change_logins(Apps& apps, const std::function<Status<>(Json&)>& change)
 // Deletes the parameter of a registry's long password, if its entry has one.
 Status<> remove_long_login(const Apps& apps, const Json& auths, const std::string& registry) {
   if (flag_at(object_at(auths, registry.c_str()), "long"))
-    TRY(delete_parameter(apps, node::long_login_parameter(apps.cluster.values.name, registry)));
+    TRY(delete_parameter(apps, app::long_login_parameter(apps.cluster.values.name, registry)));
   return {};
 }
 
@@ -67,7 +67,7 @@ Result<std::optional<AppRequest>> deploy_secret(Apps& apps, const std::string& a
                                                 const std::string& stored) {
   DesiredApp before = TRY(apps.read_desired(app));
   TRY(apps.follow_report(app, before));
-  std::optional<node::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
+  std::optional<app::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
   if (!running || !uses_secret(apps, app, running->version, key)) {
     notify_swarm_leader(apps.cluster, apps.reporter);
     return std::optional<AppRequest>();
@@ -107,7 +107,7 @@ Status<> remove_secret(Apps& apps, const std::string& app, const std::string& ke
     return refuse(fmt::format("{} has no secret {}", app, key),
                   fmt::format("\"terrace apps secret list {}\" lists them.", app));
   // The swarm leader may now create a managed one.
-  if (key == node::kDatabaseSecret) notify_swarm_leader(apps.cluster, apps.reporter);
+  if (key == app::kDatabaseSecret) notify_swarm_leader(apps.cluster, apps.reporter);
   return {};
 }
 
@@ -125,16 +125,16 @@ Result<std::vector<ListedSecret>> list_secrets(const Apps& apps, const std::stri
 
 Result<bool> has_login(const Apps& apps, const std::string& image, bool if_unknown) {
   const Cluster& cluster = apps.cluster;
-  const Result<node::Logins> logins =
+  const Result<app::Logins> logins =
       apps.run("Reading the registries' logins",
-               node::read_logins(cluster.aws().client(), cluster.values.name, {node::registry_of(image)}));
+               app::read_logins(cluster.aws().client(), cluster.values.name, {app::registry_of(image)}));
   if (!logins.ok() && logins.error().code == Error::kDenied) return if_unknown;
   if (!logins.ok()) return Failure{logins.error()};
   return !logins->empty();
 }
 
 Status<> add_login(Apps& apps, const std::string& host, const std::string& credentials) {
-  const std::string registry = node::registry_key(host);
+  const std::string registry = app::registry_key(host);
   return change_logins(apps, [&](Json& auths) -> Status<> {
     const Json before = auths;
     const std::string id = apps.cluster.random.uuid().substr(0, 8);
@@ -146,14 +146,14 @@ Status<> add_login(Apps& apps, const std::string& host, const std::string& crede
                     fmt::format("The user name and password together can have up to {} bytes.", kMaxSecretBytes - 1));
     if (json_text(Json{{"auths", auths}}).size() > kMaxSecretBytes)
       return refuse("There are too many logins", "Remove one with \"terrace apps logout HOST\".");
-    TRY(store_parameter(apps, node::long_login_parameter(apps.cluster.values.name, registry), credentials,
+    TRY(store_parameter(apps, app::long_login_parameter(apps.cluster.values.name, registry), credentials,
                         "Password of a private registry"));
     return {};
   });
 }
 
 Status<> remove_login(Apps& apps, const std::string& host) {
-  const std::string registry = node::registry_key(host);
+  const std::string registry = app::registry_key(host);
   return change_logins(apps, [&](Json& auths) -> Status<> {
     TRY(remove_long_login(apps, auths, registry));
     // Older commands kept a path after the host.

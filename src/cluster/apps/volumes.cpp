@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/users.h"
 #include "cluster/apps/backups.h"
 #include "cluster/data_requests.h"
-#include "node/apps/volumes/users.h"
 
 namespace terrace::cluster {
 
@@ -42,7 +42,7 @@ Failure<Error> needs_node(const CopyReports& copies) {
 Status<> check_deletable(const VolumeReport& copy, const std::string& app, bool is_selected) {
   if (copy.is_lost) return {};
   const bool is_listed = copy.is_supported || copy.is_found || copy.state == CopyState::kObsolete;
-  if (!is_listed || app.empty() || !node::is_named_volume(copy.name))
+  if (!is_listed || app.empty() || !app::is_named_volume(copy.name))
     return refuse(
         copy.name + " can't be deleted by this command",
         fmt::format("It is a bind mount, or belongs to no application. Delete it on its node: \"terrace ssh {}\".",
@@ -139,7 +139,7 @@ Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std:
   }
   std::string how = fmt::format("with an empty {}", fmt::join(volumes, ", "));
   for (const VolumeReport& each : all.data.value().volumes) {
-    if (each.is_lost || !volumes.contains(each.name) || !node::is_named_volume(each.name)) continue;
+    if (each.is_lost || !volumes.contains(each.name) || !app::is_named_volume(each.name)) continue;
     how = fmt::format("without the lost data of {}", fmt::join(volumes, ", "));
     apps.reporter.caution(
         fmt::format("{} has another copy of {}, which can take the place of the lost one.", each.instance, each.name));

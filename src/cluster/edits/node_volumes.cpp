@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include "app/volumes/users.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/running_versions.h"
-#include "node/apps/tasks/volumes.h"
 
 namespace terrace::cluster {
 
@@ -19,8 +19,8 @@ Result<NodeVolumes> possible_volumes(const Cluster& cluster, const AppsReport& r
   NodeVolumes volumes;
   const std::vector<RunningVersion> versions = TRY(running_versions(cluster, report));
   for (const RunningVersion& each : versions) {
-    for (const nlohmann::json& service : object_at(each.composition.document, "services")) {
-      for (const std::string& name : node::mounts_in(each.app, each.composition.document, service).volumes) {
+    for (const auto& [service_name, service] : app::read_services(each.composition)) {
+      for (const std::string& name : app::mounts_in(each.app, each.composition, service).volumes) {
         for (const std::string& instance : report.instances) volumes[instance].insert("perhaps " + name);
       }
     }

@@ -3,17 +3,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
+#include "app/admission/image_fit.h"
 #include "cluster/running_versions.h"
-#include "node/apps/tasks/image_fit.h"
 
 namespace terrace::cluster {
 
 namespace {
 
 // Returns the nodes of another architecture than the group's, as Docker would list them.
-std::vector<node::SwarmNode> changing_nodes(const Group& group) {
-  std::vector<node::SwarmNode> nodes;
+std::vector<docker::SwarmNode> changing_nodes(const Group& group) {
+  std::vector<docker::SwarmNode> nodes;
   for (const Node& each : group.nodes) {
     if (each.architecture() == group.architecture()) continue;
     nodes.push_back({.instance = each.id,
@@ -29,7 +28,7 @@ std::vector<node::SwarmNode> changing_nodes(const Group& group) {
 }  // namespace
 
 Status<> check_architecture_change(const Cluster& cluster, Reporter& reporter, const Group& group) {
-  const std::vector<node::SwarmNode> nodes = changing_nodes(group);
+  const std::vector<docker::SwarmNode> nodes = changing_nodes(group);
   if (nodes.empty() || group.role == "etcd") return {};
   const std::optional<AppsReport> report = TRY(read_for_guard(cluster, kAppsReport, "which images the nodes run"));
   if (!report) return {};
@@ -37,10 +36,10 @@ Status<> check_architecture_change(const Cluster& cluster, Reporter& reporter, c
   std::string unfit, unknown;
   for (const RunningVersion& each : versions) {
     const ImageArchitectures images = each.version.architectures.value_or(ImageArchitectures());
-    const node::UnfitServices found = node::services_unfit_for(group.architecture(), each.composition, images, nodes);
+    const app::UnfitServices found = app::services_unfit_for(group.architecture(), each.composition, images, nodes);
+    const app::AppServices services = app::read_services(each.composition);
     const auto line = [&](const std::string& service) {
-      const std::string image = text_at(each.composition.document["services"][service], "image");
-      return fmt::format("  {} of {}: {}", service, each.app, image);
+      return fmt::format("  {} of {}: {}", service, each.app, services.at(service).image);
     };
     for (const std::string& service : found.unfit)
       unfit += fmt::format("{} ({})\n", line(service), fmt::join(images.at(service), ", "));

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/backup_keys.h"
 #include "base/json_fields.h"
-#include "node/apps/data/backup_keys.h"
 #include "pki/encryption.h"
 #include "records/backups.h"
 
@@ -22,7 +22,7 @@ Result<Repositories> not_sealed_for(const Cluster& cluster, BucketStore& bucket,
   Repositories found;
   for (const std::string& object : objects) {
     const std::optional<std::vector<std::string>> names = kSealedPassword.names_in(object);
-    if (names && std::ranges::count(objects, node::sealed_password(names->at(0), names->at(1), root).key) == 0)
+    if (names && std::ranges::count(objects, app::sealed_password(names->at(0), names->at(1), root).key) == 0)
       found.emplace(names->at(0), names->at(1));
   }
   return found;
@@ -66,7 +66,7 @@ Status<> reseal_passwords(Directory& directory, const pki::Certificate& root,
   for (const auto& [app, key] : repositories) {
     std::optional<std::string> password = TRY(
         in_step("Reading the key of the backups",
-                cluster.loop.run(node::find_backup_password(cluster.aws().client(), cluster.values.name, app, key))));
+                cluster.loop.run(app::find_backup_password(cluster.aws().client(), cluster.values.name, app, key))));
     for (const pki::PrivateKey& each : keys) {
       if (!password) password = TRY(unseal_password(cluster, bucket, app, key, each));
     }
@@ -77,7 +77,7 @@ Status<> reseal_passwords(Directory& directory, const pki::Certificate& root,
     }
     const Result<std::string, std::string> sealed = pki::seal(*password, root);
     if (!sealed.ok()) return Failure{action_failed("Sealing the password of " + app, sealed.error())};
-    const Record<std::string> record = node::sealed_password(app, key, root);
+    const Record<std::string> record = app::sealed_password(app, key, root);
     TRY(in_step("Writing " + record.key, cluster.loop.run(record.write(bucket, *sealed))));
     directory.reporter.say(fmt::format("Sealed the password of the backups of {} for the root CA", app));
   }

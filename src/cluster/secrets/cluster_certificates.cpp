@@ -1,13 +1,13 @@
 #include "cluster/secrets/cluster_certificates.h"
 
 #include <fmt/format.h>
+#include "app/backups/backup_keys.h"
 #include "aws/objects.h"
 #include "base/age.h"
 #include "cluster/data_requests.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
 #include "cluster/secrets/backup_passwords.h"
-#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -303,7 +303,7 @@ Status<> ClusterCertificates::remove(bool is_approved, bool allows_data_loss) {
   if (!may_lose && TRY(has_backups(directory_))) {
     const std::string need = fmt::format(
         "The root CA's key opens the backups in {}. Without it, only the parameter {} does, if that still exists.",
-        directory_.bucket("backups"), node::backup_key_parameter(directory_.values().name));
+        directory_.bucket("backups"), app::backup_key_parameter(directory_.values().name));
     if (is_approved && directory_.values().flag("protect_data"))
       return refuse("Deleting a key of the backups needs -allow-data-loss", need + " Nothing was changed.");
     directory_.reporter.caution(need);

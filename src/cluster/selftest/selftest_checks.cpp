@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "app/stack_settings.h"
 #include "aws/objects.h"
 #include "aws/provider/advice.h"
 #include "base/age.h"
@@ -18,7 +19,6 @@
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
 #include "lang/quote.h"
-#include "node/apps/versions/stack_settings.h"
 #include "node/etcd/membership.h"
 
 namespace terrace::cluster {

@@ -6,6 +6,9 @@
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
+#include "app/backups/backup_keys.h"
+#include "app/parameters.h"
+#include "app/stack_settings.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/child.h"
@@ -18,9 +21,6 @@
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
 #include "lang/quote.h"
-#include "node/apps/data/backup_keys.h"
-#include "node/apps/state/parameters.h"
-#include "node/apps/versions/stack_settings.h"
 
 namespace terrace::cluster {
 
@@ -228,8 +228,8 @@ std::optional<CheckResult> SelftestCluster::destroy() {
 
 // Deletes what `down` leaves, and waits until AWS lists nothing of the cluster.
 Status<> SelftestCluster::remove_rest() {
-  for (const std::string& name : {etcd_ca_parameter(values_.name), node::backup_key_parameter(values_.name),
-                                  node::secret_parameter(values_.name, kListedSelftestApp, node::kDatabaseSecret)})
+  for (const std::string& name : {etcd_ca_parameter(values_.name), app::backup_key_parameter(values_.name),
+                                  app::secret_parameter(values_.name, kListedSelftestApp, app::kDatabaseSecret)})
     TRY(as_step("Deleting the parameter " + name, host_.loop.run(remove_parameter(*backend_, name))));
   WaitOptions wait{.interval = kLeftoverPause, .timeout = kLeftoverTimeout};
   return wait_until(host_.loop, host_.reporter, wait, [&]() -> Result<Poll> {

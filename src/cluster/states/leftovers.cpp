@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "app/backups/backup_keys.h"
 #include "base/json_fields.h"
 #include "base/shell.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/secrets/stored_key.h"
-#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -87,7 +87,7 @@ Task<Result<std::string, aws::ApiError>> remaining_text(aws::Backend& backend, c
     if (name == etcd_ca_parameter(cluster)) {
       text += fmt::format("  the etcd CA in the Parameter Store, {}. To delete it:\n{}", name,
                           keeps_backups ? deletion : "    terrace certs delete\n");
-    } else if (name.starts_with(directory_of(node::backup_key_parameter(cluster)) + "/")) {
+    } else if (name.starts_with(directory_of(app::backup_key_parameter(cluster)) + "/")) {
       keys += keeps_backups ? fmt::format("    the parameter {}\n", name) : deletion;
     } else {
       commands += deletion;

@@ -7,13 +7,13 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/restic.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/own_process.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
 #include "cluster/wait.h"
-#include "node/apps/data/data_access.h"
 #include "records/bucket_store.h"
 #include "records/node_condition.h"
 
@@ -79,7 +79,7 @@ Status<> require_restic(const Host& host) {
 
 Result<Restic> Restic::open(const Apps& apps, const std::string& app, const std::string& key,
                             const std::string& password) {
-  const std::optional<BackupSettings> backups = apps.settings().value_or(node::StackSettings()).backups;
+  const std::optional<BackupSettings> backups = apps.settings().value_or(app::StackSettings()).backups;
   if (!backups) return refuse("These credentials can't reach the backups", "Use an operator's.");
   aws::Backend& backend = apps.cluster.aws();
   const aws::CredentialsResult keys = apps.cluster.loop.run(backend.credentials().credentials());
@@ -88,7 +88,7 @@ Result<Restic> Restic::open(const Apps& apps, const std::string& app, const std:
   options.arguments = {"restic", "--no-cache", "--json"};
   if (const std::string& bundle = backend.client().config().ca_bundle; !bundle.empty())
     options.arguments.push_back("--cacert=" + join_path(working_directory(), bundle));
-  options.environment = {{"RESTIC_REPOSITORY", node::restic_repository(backend.client(), *backups, app, key)},
+  options.environment = {{"RESTIC_REPOSITORY", app::restic_repository(backend.client(), *backups, app, key)},
                          {"RESTIC_PASSWORD", password},
                          {"RESTIC_PROGRESS_FPS", "2"},
                          {"AWS_DEFAULT_REGION", backups->region},

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/backups/backup_keys.h"
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
@@ -15,7 +16,6 @@
 #include "cluster/transfer/dump_file.h"
 #include "cluster/transfer/restic.h"
 #include "compose/files.h"
-#include "node/apps/data/backup_keys.h"
 
 namespace terrace::cluster {
 
@@ -161,9 +161,9 @@ class Import {
 
   Result<DataRequest> upload(const RestoreIdentity& identity) {
     const Cluster& cluster = apps_.cluster;
-    const node::BackupKey key =
+    const app::BackupKey key =
         TRY(apps_.run("Reading the key of the backups",
-                      node::ensure_backup_key(cluster.aws().client(), cluster.random, cluster.values.name)));
+                      app::ensure_backup_key(cluster.aws().client(), cluster.random, cluster.values.name)));
     const Restic restic = TRY(Restic::open(apps_, options_.app, key.id(), key.password_of(options_.app)));
     TRY(restic.create_if_missing());
     BackupPart part = TRY(dump_ ? restic.save_stream(dump_->name(), [this] { return dump_->read(); })
@@ -251,7 +251,7 @@ Status<> finish_export(Apps& apps, const Export& wanted, const DataJobReport& jo
   const Cluster& cluster = apps.cluster;
   const std::optional<std::string> password =
       TRY(apps.run("Reading the key of the backups",
-                   node::find_backup_password(cluster.aws().client(), cluster.values.name, job.app, backup->key)));
+                   app::find_backup_password(cluster.aws().client(), cluster.values.name, job.app, backup->key)));
   const Restic restic = TRY(Restic::open(apps, job.app, backup->key, password.value_or("")));
   const std::string download = wanted.folder + ".terrace-download";
   remove_download(download);

@@ -1,8 +1,8 @@
 #include "node/apps/applications.h"
 
+#include "app/admission/image_fit.h"
 #include "node/apps/announcement.h"
 #include "node/apps/runs/secret_users.h"
-#include "node/apps/tasks/image_fit.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/stalled_updates.h"

@@ -22,6 +22,7 @@
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/run_keeper.h"
 #include "node/apps/state/change_watch.h"
+#include "node/apps/state/stack_settings_cache.h"
 #include "node/database/database_keeper.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/proxy/routes.h"

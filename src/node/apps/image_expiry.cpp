@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/backup_bucket.h"
+#include "app/registry/built_tags.h"
 #include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/try.h"
-#include "node/apps/data/backup_bucket.h"
-#include "node/apps/registry/built_tags.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

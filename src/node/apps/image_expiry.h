@@ -5,10 +5,10 @@
 #include <set>
 #include <string>
 
+#include "app/stack_settings.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "node/apps/versions/stack_settings.h"
-#include "node/docker/docker_view.h"
+#include "docker/docker_view.h"
 #include "records/bucket_store.h"
 
 namespace terrace::node {

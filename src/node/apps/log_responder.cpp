@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "aws/timestamp.h"
+#include "docker/labels.h"
 #include "node/apps/tasks/swarm_logs.h"
-#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 

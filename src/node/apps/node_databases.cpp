@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
+#include "app/parameters.h"
+#include "app/stack_settings.h"
 #include "aws/to_error.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
-#include "node/apps/state/parameters.h"
-#include "node/apps/versions/stack_settings.h"
 #include "node/database/database_url.h"
 #include "node/database/login_sql.h"
 #include "records/apps.h"

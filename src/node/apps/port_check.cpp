@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 
 namespace terrace::node {
 

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "docker/labels.h"
 #include "node/apps/announcement.h"
 #include "node/apps/tasks/task_causes.h"
-#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/machines.h"
 

@@ -3,12 +3,10 @@
 
 #include <string>
 
+#include "app/node_services.h"
 #include "node/database/rotation.h"
 
 namespace terrace::node {
-
-// Where the tasks with this secret have the root certificates of RDS.
-inline constexpr const char* kDatabaseRootsFile = "/etc/terrace/rds-ca.pem";
 
 // `address` has the host and the port. The form that is not verified is that of older agents, which programs may parse.
 std::string database_url(const std::string& app, const std::string& login, const std::string& password,

@@ -7,16 +7,12 @@
 #include <set>
 #include <string>
 
+#include "app/node_services.h"
 #include "base/result.h"
 
 namespace terrace::node {
 
 inline constexpr const char* kRoutesKey = "terrace/routes";
-// The stack https sends requests and health checks to these ports of the workers.
-inline constexpr int kProxyPort = 9980;
-inline constexpr int kProxyHealthPort = 9981;
-
-inline constexpr uint64_t kMaxRouteTimeout = 4000;  // in seconds: the load balancer's limit
 
 struct Route {
   std::string app;

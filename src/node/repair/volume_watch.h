@@ -9,7 +9,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "node/docker/docker_view.h"
+#include "docker/docker_view.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/repair/repair.h"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "node/docker/labels.h"
-#include "node/docker/swarm_task.h"
+#include "docker/labels.h"
+#include "docker/swarm_task.h"
 #include "node/etcd/lifecycle_hook.h"
 
 namespace terrace::node {

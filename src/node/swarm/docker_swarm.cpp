@@ -6,8 +6,8 @@
 
 #include "base/json_fields.h"
 #include "base/stream.h"
-#include "node/docker/labels.h"
-#include "node/docker/swarm_node.h"
+#include "docker/labels.h"
+#include "docker/swarm_node.h"
 #include "node/swarm/swarm_documents.h"
 
 namespace terrace::node {

@@ -7,7 +7,7 @@
 #include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -15,7 +15,6 @@ namespace terrace::node {
 namespace {
 
 // Not ECS's port 80: the swarm takes a published port at every address of a node. No application may publish this one.
-constexpr int kRolePort = 9977;
 constexpr Duration kRoleRenewalMargin = std::chrono::minutes(30);  // of the hour that a chained role lasts
 constexpr Duration kRolePollInterval = std::chrono::seconds(30);
 constexpr Duration kRoleRetryDelay = std::chrono::seconds(5);
@@ -25,10 +24,6 @@ Page role_error(int status, const char* code, const std::string& message) {
 }
 
 }  // namespace
-
-std::string credentials_url(const std::string& address, const std::string& id) {
-  return fmt::format("http://{}:{}/v2/credentials/{}", address, kRolePort, id);
-}
 
 RoleEndpoint::RoleEndpoint(const Parts& parts)
     : parts_(parts),

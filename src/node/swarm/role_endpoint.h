@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "app/node_services.h"
 #include "aws/client.h"
 #include "base/processes.h"
 #include "node/runtime/http_server.h"
@@ -14,8 +15,6 @@
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
-
-std::string credentials_url(const std::string& address, const std::string& id);
 
 class RoleEndpoint {
  public:

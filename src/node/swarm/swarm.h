@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 #include "node/runtime/reason.h"
 #include "records/swarm.h"
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 #include "node/swarm/swarm.h"
 
 namespace terrace::node {

@@ -214,6 +214,23 @@ class Listing(Case):
         (folder / "compose.yaml").write_text(json.dumps({"services": services}))
         return folder
 
+    def test_a_deploy_that_stops_says_what_it_has_changed(self) -> None:
+        self.new()
+        self.terrace("up", "-auto-approve")
+        before = self.values()
+        deploy = "apps", "deploy", "-detach", "-platform=linux/amd64", "-auto-approve"
+        self.terrace(*deploy, self.project("old", build=None, image="acme/old:1", volumes=["/srv/files:/files"]))
+        self.assertIn("/srv/files", self.terrace(*deploy, self.project("old"), expect=1))
+        self.terrace(*deploy, self.project("unset", environment={"KEY": "secret://key"}), expect=1)
+        self.assertEqual(self.values(), before)
+
+        for name, bake in ("failed", "ERROR: failed to solve"), ("stopped", "terminate"):
+            terrace = world.Terrace(self.directory, self.environment | {"MOCK_BAKE": bake})
+            said = terrace(*deploy, self.project(name), expect=1)
+            self.assertIn(name, self.values()["applications"])
+            self.assertIn(f"{name} stays listed", said)
+            self.assertNotIn("Nothing was changed", said)
+
     def test_a_deploy_offers_it(self) -> None:
         self.new(f"-domain={DOMAIN}")
         self.terrace("up", "-auto-approve")

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "app/render/render.h"
+#include "app/volumes/copies.h"
 #include "base/age.h"
-#include "node/apps/deploy/render.h"
+#include "docker/placement.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/capacity.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/ledger.h"
@@ -31,7 +31,7 @@ Json service_of(const Definition& definition, const std::vector<std::string>& ho
   Json task{{"Resources", {{"Reservations", {{"MemoryBytes", 1}}}}}, {"Placement", {{"Constraints", holds}}}};
   if (definition.has_volume) task["ContainerSpec"]["Mounts"][0] = {{"Type", "volume"}, {"Source", definition.name}};
   const Json labels{
-      {node::kStackLabel, "shop"}, {node::kDeployLabel, "d"}, {node::kHeldLabel, std::to_string(holds.size())}};
+      {docker::kStackLabel, "shop"}, {docker::kDeployLabel, "d"}, {docker::kHeldLabel, std::to_string(holds.size())}};
   return {{"ID", definition.name},
           {"Spec",
            {{"Name", std::string("shop_") + definition.name},
@@ -55,7 +55,7 @@ std::vector<std::string> VolumeWorld::run() {
 
 // ---- Docker ---------------------------------------------------------------------------------------------------------
 
-std::vector<node::SwarmNode> VolumeWorld::nodes_of(Raft& raft) {
+std::vector<docker::SwarmNode> VolumeWorld::nodes_of(Raft& raft) {
   const SwarmMachine* current_leader = leader(raft);
   Json nodes = Json::array();
   for (const auto& [id, entry] : raft.entries) {
@@ -67,21 +67,21 @@ std::vector<node::SwarmNode> VolumeWorld::nodes_of(Raft& raft) {
                      {"Description", {{"Resources", {{"MemoryBytes", 100}}}}},
                      {"Status", {{"State", is_ready ? "ready" : "down"}}}});
   }
-  return node::parse_nodes(nodes);
+  return docker::parse_nodes(nodes);
 }
 
-node::DockerView VolumeWorld::docker_view(Raft& raft) {
-  node::DockerView docker;
+docker::DockerView VolumeWorld::docker_view(Raft& raft) {
+  docker::DockerView docker;
   docker.nodes = nodes_of(raft);
   for (const auto& [name, service] : raft.services) {
-    docker.services.push_back(node::parse_service(service.object));
+    docker.services.push_back(docker::parse_service(service.object));
     for (size_t slot = 0; slot < service.entries.size(); ++slot) {
       const std::string& entry = service.entries[slot];
       docker.tasks.push_back({.service_id = name,
                               .node_id = entry,
                               .slot = slot + 1,
-                              .state = entry.empty() ? node::TaskState::kPending : node::TaskState::kRunning,
-                              .desired = node::TaskState::kRunning,
+                              .state = entry.empty() ? docker::TaskState::kPending : docker::TaskState::kRunning,
+                              .desired = docker::TaskState::kRunning,
                               .spec = docker.services.back().task});
     }
   }
@@ -89,12 +89,12 @@ node::DockerView VolumeWorld::docker_view(Raft& raft) {
 }
 
 // Leaves a task where it is, or else starts it on any node that its constraints allow.
-void VolumeWorld::place(const Raft& raft, const std::vector<node::SwarmNode>& nodes, SimulatedService& service,
+void VolumeWorld::place(const Raft& raft, const std::vector<docker::SwarmNode>& nodes, SimulatedService& service,
                         std::string& entry) {
   std::vector<std::string> allowed;
-  const node::TaskSpec task = node::parse_task_spec(service.object["Spec"]["TaskTemplate"]);
-  for (const node::SwarmNode& each : nodes) {
-    if (each.is_schedulable() && node::satisfies(each, task.constraints)) allowed.push_back(each.id);
+  const docker::TaskSpec task = docker::parse_task_spec(service.object["Spec"]["TaskTemplate"]);
+  for (const docker::SwarmNode& each : nodes) {
+    if (each.is_schedulable() && docker::satisfies(each, task.constraints)) allowed.push_back(each.id);
   }
   if (std::ranges::count(allowed, entry) > 0) return;
   entry = allowed.empty() ? "" : allowed[static_cast<size_t>(draw_below(static_cast<int>(allowed.size())))];
@@ -113,7 +113,7 @@ Task<void> VolumeWorld::schedule() {
     co_await loop_.sleep(std::chrono::seconds(5));
     for (const std::shared_ptr<Raft>& raft : rafts()) {
       if (leader(*raft) == nullptr) continue;
-      const std::vector<node::SwarmNode> nodes = nodes_of(*raft);
+      const std::vector<docker::SwarmNode> nodes = nodes_of(*raft);
       for (auto& [name, service] : raft->services) {
         // A deploy replaces the tasks.
         if (draw() < 0.02) std::ranges::fill(service.entries, "");
@@ -131,10 +131,10 @@ Task<void> VolumeWorld::schedule() {
 // ---- The leader -----------------------------------------------------------------------------------------------------
 
 // A new service waits for its place, which the next pass gives it.
-void VolumeWorld::deploy(Raft& raft, const node::DockerView& docker) {
-  for (const auto& [node, labels] : node::hold_labels(docker, ledger_, node::users_in(docker.services, "shop"), true))
+void VolumeWorld::deploy(Raft& raft, const docker::DockerView& docker) {
+  for (const auto& [node, labels] : node::hold_labels(docker, ledger_, app::users_in(docker.services, "shop"), true))
     raft.entries.at(node->id).labels = labels;
-  for (const node::Service& service : docker.services) {
+  for (const docker::Service& service : docker.services) {
     if (std::optional<Json> spec = node::held_spec(docker, ledger_, service); spec && volume_policy_.hold_tasks)
       raft.services.at(service.id).object["Spec"] = std::move(*spec);
   }
@@ -146,7 +146,7 @@ void VolumeWorld::deploy(Raft& raft, const node::DockerView& docker) {
   }
 }
 
-void VolumeWorld::record(const node::DockerView& docker) {
+void VolumeWorld::record(const docker::DockerView& docker) {
   const node::GroupListing groups = listing();
   const std::set<std::string> unlisted = node::GoneInstances::unlisted(ledger_, docker, groups);
   std::set<std::string> terminated = unlisted;
@@ -154,20 +154,20 @@ void VolumeWorld::record(const node::DockerView& docker) {
   const std::set<std::string> gone = gone_.observe(volume_policy_, groups, unlisted, std::move(terminated));
   AppRecords records;
   records["shop"].phase = AppPhase::kRunning;
-  const node::AppBackups backups;
+  const app::AppBackups backups;
   const DataBook book;
   node::update_ledger({whole_seconds(now()), docker, records, {}, gone, &backups}, &book, ledger_);
   ledger_.homes = node::homes_of(ledger_);
-  const bool runs = std::ranges::any_of(docker.tasks, [&](const node::SwarmTask& task) {
+  const bool runs = std::ranges::any_of(docker.tasks, [&](const docker::SwarmTask& task) {
     return task.service_id == "db" && data_ != nullptr && machine_with(task.node_id) == data_;
   });
   if (!runs || is_recorded_ || gone.contains(data_->id)) return;
-  if (node::own_copy(ledger_, "shop", "db", data_->id) == nullptr)
+  if (app::own_copy(ledger_, "shop", "db", data_->id) == nullptr)
     return violated("the ledger does not have db on " + data_->id);
   is_recorded_ = true;
 }
 
-void VolumeWorld::scale_in(const node::DockerView& docker) {
+void VolumeWorld::scale_in(const docker::DockerView& docker) {
   const NodeVolumes volumes = node::volumes_by_instance(ledger_, docker);
   const std::string spare = node::spare_worker(docker, volumes, volume_policy_).value_or("");
   if (spare != spare_) spare_since_ = now();
@@ -175,7 +175,7 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
   if (spare.empty() || calm_ || now() - spare_since_ < kSpareTime) return;
   SwarmMachine& machine = *by_id_.at(spare);
   if (!machine.alive || machine.is_departing) return;
-  const bool has_volume = std::ranges::any_of(docker.tasks, [&](const node::SwarmTask& task) {
+  const bool has_volume = std::ranges::any_of(docker.tasks, [&](const docker::SwarmTask& task) {
     return task.service_id != "web" && machine_with(task.node_id) == &machine;
   });
   if (has_volume || &machine == data_) violated(spare + " is terminated as spare, and has a volume");
@@ -184,7 +184,7 @@ void VolumeWorld::scale_in(const node::DockerView& docker) {
   loop_.spawn(depart(machine, machine.incarnation, Leaving::kScaleIn));
 }
 
-void VolumeWorld::rebalance(Raft& raft, const node::DockerView& docker) {
+void VolumeWorld::rebalance(Raft& raft, const docker::DockerView& docker) {
   for (const node::Imbalance& imbalance : node::imbalances(docker, volume_policy_)) {
     const std::string service = imbalance.service->id;
     if (!rebalanced_.emplace(service, imbalance.node).second) continue;
@@ -198,10 +198,10 @@ Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool becam
   if (became_leader) gone_ = node::GoneInstances();
   if (leader_for(machine) != &machine || !aws_responds(machine)) co_return;
   Raft& raft = *machine.data->raft;
-  const node::DockerView docker = docker_view(raft);
+  const docker::DockerView docker = docker_view(raft);
   const bool was_recorded = is_recorded_;
   record(docker);
-  if (is_recorded_ && !was_recorded && losses_ > 0 && node::own_copy(ledger_, "shop", "db", data_->id)->loss.empty())
+  if (is_recorded_ && !was_recorded && losses_ > 0 && app::own_copy(ledger_, "shop", "db", data_->id)->loss.empty())
     violated("db has lost its data, and nobody is told");
   deploy(raft, docker);
   rebalance(raft, docker);

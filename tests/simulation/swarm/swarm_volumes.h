@@ -23,16 +23,16 @@ class VolumeWorld final : public SwarmWorld {
 
  private:
   Task<void> reconcile_applications(SwarmMachine& machine, bool became_leader) override;
-  void deploy(Raft& raft, const node::DockerView& docker);
-  void record(const node::DockerView& docker);
-  void scale_in(const node::DockerView& docker);
-  void rebalance(Raft& raft, const node::DockerView& docker);
+  void deploy(Raft& raft, const docker::DockerView& docker);
+  void record(const docker::DockerView& docker);
+  void scale_in(const docker::DockerView& docker);
+  void rebalance(Raft& raft, const docker::DockerView& docker);
 
   Task<void> schedule();
-  void place(const Raft& raft, const std::vector<node::SwarmNode>& nodes, SimulatedService& service,
+  void place(const Raft& raft, const std::vector<docker::SwarmNode>& nodes, SimulatedService& service,
              std::string& entry);
-  std::vector<node::SwarmNode> nodes_of(Raft& raft);
-  node::DockerView docker_view(Raft& raft);
+  std::vector<docker::SwarmNode> nodes_of(Raft& raft);
+  docker::DockerView docker_view(Raft& raft);
 
   node::VolumePolicy volume_policy_;
   VolumeLedger ledger_;  // in the bucket

@@ -6,11 +6,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/backups/restore_scope.h"
+#include "app/backups/restored_copies.h"
+#include "app/render/render.h"
 #include "base/text.h"
 #include "node/apps/data/data_report.h"
-#include "node/apps/data/restore_scope.h"
-#include "node/apps/data/restored_copies.h"
-#include "node/apps/deploy/render.h"
 #include "simulation/volumes/shapes.h"
 
 namespace terrace::simulation {
@@ -40,7 +40,7 @@ Life::Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(L
 
 void Life::suffer() {
   ++faults_;
-  node::SwarmNode& node = swarm_.docker.nodes.at(draw_below(static_cast<int>(swarm_.docker.nodes.size())));
+  docker::SwarmNode& node = swarm_.docker.nodes.at(draw_below(static_cast<int>(swarm_.docker.nodes.size())));
   const int kind = draw_below(8);
   if (kind < 2) {
     // No application has had these, so terrace has nobody to tell.
@@ -50,7 +50,7 @@ void Life::suffer() {
     swarm_.replace_worker(std::string(node.id));
   } else if (kind < 4) {
     say(node.id + " is down");
-    node.state = node::SwarmNode::State::kDown;
+    node.state = docker::SwarmNode::State::kDown;
   } else {
     if (kind == 4) say("the swarm is rebuilt");
     if (kind == 4) swarm_.rebuild();
@@ -60,8 +60,8 @@ void Life::suffer() {
 
 void Life::tick() {
   swarm_.now += kPassSeconds;
-  for (node::SwarmNode& node : swarm_.docker.nodes) {
-    if (node.is_down() && draw() < 0.4) node.state = node::SwarmNode::State::kReady;
+  for (docker::SwarmNode& node : swarm_.docker.nodes) {
+    if (node.is_down() && draw() < 0.4) node.state = docker::SwarmNode::State::kReady;
   }
   if (!calm_ && draw() < chaos_.fault_rate) suffer();
   swarm_.schedule();
@@ -90,9 +90,9 @@ bool Life::note(const std::string& command, const std::string& error) {
 }
 
 // `known` are the volumes that existed before the rollout, or that the operator has let start empty.
-void Life::check_paths(const std::string& app, const node::VolumeUsers& before, const std::set<std::string>& known) {
-  for (const node::VolumeUser& user : node::users_in(swarm_.docker.services, app)) {
-    const node::VolumeUser* old = node::find_user(before, user.name);
+void Life::check_paths(const std::string& app, const app::VolumeUsers& before, const std::set<std::string>& known) {
+  for (const app::VolumeUser& user : app::users_in(swarm_.docker.services, app)) {
+    const app::VolumeUser* old = app::find_user(before, user.name);
     for (const auto& [path, volume] : user.mounts) {
       if (old != nullptr && old->replicas > 0 && old->mounts.contains(path) && !known.contains(volume))
         violated(fmt::format("{} gets the empty {} in place of {}, unasked", user.name, volume, old->mounts.at(path)));
@@ -109,8 +109,8 @@ bool Life::roll_out(const std::string& command, const std::string& app, const Ap
   desired.scales = target.scales;
   desired.migrates = command != "scale";
   desired.empty_volumes = {desired.request, empty};
-  const node::VolumeUsers before = node::users_in(swarm_.docker.services, app);
-  empty.merge(node::volumes_of(before));
+  const app::VolumeUsers before = app::users_in(swarm_.docker.services, app);
+  empty.merge(app::volumes_of(before));
   for (const auto& [instance, volumes] : swarm_.disks) {
     for (const auto& [name, mark] : volumes) empty.insert(name);
   }
@@ -123,7 +123,7 @@ bool Life::roll_out(const std::string& command, const std::string& app, const Ap
 
 void Life::deploy(const nlohmann::json& project) {
   const std::string version = std::to_string(leader_.versions.size());
-  leader_.versions[version] = stored_document(project);
+  leader_.versions[version] = stored_version(project);
   if (traces()) say(project.at("services").dump());
   const AppTarget target{version, leader_.records.contains("shop") ? leader_.records["shop"].target.scales : Scales()};
   bool runs = roll_out("deploy", "shop", target);
@@ -145,14 +145,14 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
   const std::string command = app == backup.app ? "restore" : "restore -into";
   const bool is_deployed = leader_.view().is_deployed(app);
   const AppTarget target = is_deployed ? leader_.records.at(app).target : AppTarget{backup.version, {}};
-  const nlohmann::json& document = leader_.versions.at(target.version);
-  Result<node::VolumeNames> names = node::VolumeNames();
+  const app::Composition& version = leader_.versions.at(target.version);
+  Result<app::VolumeNames> names = app::VolumeNames();
   if (app != backup.app)
-    names = node::names_in_copy(backup.app, leader_.versions.at(backup.version), app, document, is_deployed);
+    names = app::names_in_copy(backup.app, leader_.versions.at(backup.version), app, version, is_deployed);
   if (!names.ok()) return (void)note(command, names.error().message);
-  const node::RestoreTarget present{app, node::users_in(document, app, target.scales),
-                                    node::volume_reports(leader_.view()), *names};
-  const auto copies = node::match_copies(backup, present, policy_.restore_by_copy);
+  const app::RestoreTarget present{app, app::users_in(version, app, target.scales),
+                                   node::volume_reports(leader_.view()), *names};
+  const auto copies = app::match_copies(backup, present, policy_.restore_by_copy);
   if (!copies.ok()) return (void)note(command, copies.error().message);
   DataRequest request{.kind = DataJobKind::kRestore,
                       .app = app,
@@ -160,14 +160,14 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
                       .skips_backup = draw() < 0.5,
                       .copies = *copies,
                       .scope = scope};
-  node::narrow_restore(request, present.volumes);
+  app::narrow_restore(request, present.volumes);
   if (!is_deployed) {
     request.first.version = backup.version;
     for (const auto& [name, service] : document.at("services").items()) request.first.scales[name] = 0;
   }
   say("from the backup " + backup.id);
   const auto volumes_of = [&](const std::string& each) {
-    return node::volumes_of(node::users_in(swarm_.docker.services, each));
+    return app::volumes_of(app::users_in(swarm_.docker.services, each));
   };
   if (run_job(command, request) && app != backup.app && node::overlap(volumes_of(app), volumes_of(backup.app)))
     violated(app + " shares a volume with its source");
@@ -221,7 +221,7 @@ void Life::recreate_cluster() {
   for (const VolumeCopy& copy : leader_.ledger.copies) {
     if (!saved.contains(copy.name)) judge_.excuse(copy.name);
   }
-  for (const node::SwarmNode& node : std::vector(swarm_.docker.nodes)) swarm_.replace_worker(node.id);
+  for (const docker::SwarmNode& node : std::vector(swarm_.docker.nodes)) swarm_.replace_worker(node.id);
   swarm_.rebuild();
   leader_.records.clear();
   leader_.ledger = {};
@@ -240,7 +240,7 @@ bool Life::follow(const std::string& advice) {
     const RestoreScope scope{.is_for_lost = words.back() == "-lost"};
     const auto named = std::ranges::find_first_of(backups, words, {}, &AppBackup::id);
     const auto wanted = scope.is_for_lost ? leader_.view().lost_volumes(words[3]) : std::set<std::string>();
-    restore(named != backups.end() ? *named : *node::default_backup(backups, wanted), words[3], scope);
+    restore(named != backups.end() ? *named : *app::default_backup(backups, wanted), words[3], scope);
   } else if (words[3] == "create") {
     const std::set<std::string> volumes(words.begin() + 5, words.end());
     if (!leader_.records.contains(words[4])) return false;
@@ -261,7 +261,7 @@ bool Life::follow(const std::string& advice) {
 
 void Life::take_command() {
   const std::string app = draw() < 0.15 && leader_.records.contains("staging") ? "staging" : "shop";
-  const std::vector<const node::Service*> services = leader_.view().services_of(app);
+  const std::vector<const docker::Service*> services = leader_.view().services_of(app);
   const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
   const int kind = draw_below(24);
   if (kind < 5 && !leader_.backups[app].empty()) {
@@ -276,7 +276,7 @@ void Life::take_command() {
   }
   if (kind >= 6 && kind < 9) return replace_worker();
   if (services.empty() || kind >= 19) return deploy(edited_project(*this, project_));
-  const node::Service& service = *one_of(*this, services);
+  const docker::Service& service = *one_of(*this, services);
   AppTarget target = leader_.records.at(app).target;
   if (kind < 11) {
     run_job("backup", {DataJobKind::kBackup, app});
@@ -321,7 +321,7 @@ std::vector<std::string> Life::run() {
   }
   calm_ = true;
   leader_.failure_rate = 0;
-  for (node::SwarmNode& node : swarm_.docker.nodes) node.state = node::SwarmNode::State::kReady;
+  for (docker::SwarmNode& node : swarm_.docker.nodes) node.state = docker::SwarmNode::State::kReady;
   for (const char* app : kApps) check_recovery(app);
   if (over_ && traces()) say(to_text(VolumeLedger{leader_.ledger.copies}));
   return violations_;

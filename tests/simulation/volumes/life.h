@@ -33,7 +33,7 @@ class Life final : public Scenario {
 
   bool roll_out(const std::string& command, const std::string& app, const AppTarget& target,
                 std::set<std::string> empty = {});
-  void check_paths(const std::string& app, const node::VolumeUsers& before, const std::set<std::string>& known);
+  void check_paths(const std::string& app, const app::VolumeUsers& before, const std::set<std::string>& known);
   void deploy(const nlohmann::json& project);
   bool run_job(const std::string& command, DataRequest request);
   void restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope);

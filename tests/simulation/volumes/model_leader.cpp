@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "app/render/render.h"
+#include "app/volumes/copies.h"
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/cron.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/deploy/lock_ports.h"
-#include "node/apps/deploy/render.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/rollout.h"
@@ -72,7 +72,7 @@ void ModelLeader::hand_over() {
 std::string ModelLeader::warnings(const std::string& app) const {
   AppReport report;
   report.name = app;
-  for (const node::Service* service : view().services_of(app)) report.services.emplace_back().name = service->name;
+  for (const docker::Service* service : view().services_of(app)) report.services.emplace_back().name = service->name;
   if (obstacles_.contains(app)) node::explain_volumes(report, view(), ledger, obstacles_.at(app));
   std::string text;
   for (const ServiceView& service : report.services) {
@@ -99,48 +99,46 @@ void ModelLeader::remove(const std::string& app) {
   swarm_.remove_services(app, {});
 }
 
-bool ModelLeader::run(const node::Service& service) {
+bool ModelLeader::run(const docker::Service& service) {
   const auto constraints = node::run_constraints(swarm_.docker, ledger, service);
   return constraints.ok() && swarm_.run_once(service, policy_.hold_runs ? *constraints : service.own_constraints());
 }
 
-void ModelLeader::label_nodes(const node::VolumeUsers& users, bool prunes) {
+void ModelLeader::label_nodes(const app::VolumeUsers& users, bool prunes) {
   const auto changed = node::hold_labels(swarm_.docker, ledger, users, prunes);
-  for (node::SwarmNode& node : swarm_.docker.nodes) {
+  for (docker::SwarmNode& node : swarm_.docker.nodes) {
     if (changed.contains(&node)) node.labels = changed.at(&node);
   }
 }
 
-void ModelLeader::submit(const std::string& app, const AppRecord& record, const node::VolumeUsers& users) {
-  const nlohmann::json& document = versions.at(record.target.version);
+void ModelLeader::submit(const std::string& app, const AppRecord& record, const app::VolumeUsers& users) {
+  const app::Composition& version = versions.at(record.target.version);
   label_nodes(users, false);
-  for (const auto& [name, service] : document.at("services").items()) {
-    const nlohmann::json& deploy = object_at(service, "deploy");
-    uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
-    if (record.target.scales.contains(name)) replicas = record.target.scales.at(name);
-    nlohmann::json spec{{"Name", app + "_" + name}, {"Labels", object_at(deploy, "labels")}};
-    spec["Labels"].update({{node::kStackLabel, app}, {node::kDeployLabel, "d"}});
-    if (node::is_idle(service)) spec["Labels"][node::kIdleLabel] = "true";
-    if (text_at(deploy, "mode") == "replicated-job") {
+  for (const auto& [name, service] : app::read_services(version)) {
+    const uint64_t replicas = record.target.scales.contains(name) ? record.target.scales.at(name) : service.replicas;
+    nlohmann::json spec{{"Name", app + "_" + name}, {"Labels", service.labels}};
+    spec["Labels"].update({{docker::kStackLabel, app}, {docker::kDeployLabel, "d"}});
+    if (service.is_idle()) spec["Labels"][docker::kIdleLabel] = "true";
+    if (service.mode == docker::ServiceMode::kReplicatedJob) {
       spec["Mode"]["ReplicatedJob"]["TotalCompletions"] = replicas;
     } else {
-      spec["Mode"]["Replicated"]["Replicas"] = node::is_idle(service) ? 0 : replicas;
+      spec["Mode"]["Replicated"]["Replicas"] = service.is_idle() ? 0 : replicas;
     }
     nlohmann::json& task = spec["TaskTemplate"];
-    for (const node::Mount& each : node::mounts_in(app, document, service).mounts)
+    for (const docker::Mount& each : app::mounts_in(app, version, service).mounts)
       task["ContainerSpec"]["Mounts"].push_back(
           {{"Type", "volume"}, {"Source", each.source}, {"Target", each.target}, {"ReadOnly", each.is_read_only}});
-    task["Placement"]["Constraints"] = list_at(object_at(deploy, "placement"), "constraints");
-    if (const node::VolumeUser* user = node::find_user(users, name)) {
+    task["Placement"]["Constraints"] = service.constraints;
+    if (const app::VolumeUser* user = app::find_user(users, name)) {
       task["Placement"]["Constraints"].push_back(node::hold_for(*user, ledger));
-      spec["Labels"][node::kHeldLabel] = "1";
-      if (node::can_lock(service, replicas, node::places_of(*user, ledger).size()))
+      spec["Labels"][docker::kHeldLabel] = "1";
+      if (node::can_lock(service, replicas, app::places_of(*user, ledger).size()))
         spec["EndpointSpec"]["Ports"][0] = {{"PublishMode", "host"}, {"PublishedPort", 61000 + app[1] * 26 + name[0]}};
     }
     swarm_.put_service(spec);
   }
-  swarm_.remove_services(app, document.at("services"));
-  for (const node::Service* service : view().services_of(app)) {
+  swarm_.remove_services(app, version.document.at("services"));
+  for (const docker::Service* service : view().services_of(app)) {
     if (desired_[app].migrates && service->labels.contains(compose::kMigrationLabel)) run(*service);
   }
 }
@@ -185,11 +183,11 @@ void ModelLeader::roll_out(const std::string& app, AppRecord& record) {
 }
 
 void ModelLeader::hold_services() {
-  node::VolumeUsers users;
+  app::VolumeUsers users;
   for (const auto& [app, record] : records)
-    std::ranges::move(node::users_in(swarm_.docker.services, app), std::back_inserter(users));
+    std::ranges::move(app::users_in(swarm_.docker.services, app), std::back_inserter(users));
   label_nodes(users, true);
-  for (const node::Service& service : swarm_.docker.services) {
+  for (const docker::Service& service : swarm_.docker.services) {
     const DataJob* job = job_of(service.app);
     if (!obstacles_.contains(service.app) || !view().is_settled(service.app) || (job != nullptr && job->holds))
       continue;
@@ -290,9 +288,9 @@ void ModelLeader::take_steps() {
   node::begin_jobs(view(), requests, book);
   for (const DataJob& job : book.jobs) requests.erase(job.id);
   node::follow_fills(book, ledger);
-  for (const node::Service& service : swarm_.docker.services) {
+  for (const docker::Service& service : swarm_.docker.services) {
     const DataJob* job = job_of(service.app);
-    if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(node::kStoppedLabel)) continue;
+    if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(docker::kStoppedLabel)) continue;
     if (const auto spec = node::spec_for_job(view(), job, service)) swarm_.put_service(*spec);
   }
 }

@@ -26,17 +26,17 @@ class ModelLeader {
   void hand_over();
   void request(const std::string& app, DesiredApp desired);
   void remove(const std::string& app);
-  bool run(const node::Service& service);
+  bool run(const docker::Service& service);
 
   node::DataView view() const;
   // Returns the warnings of `terrace status`.
   std::string warnings(const std::string& app) const;
 
-  std::map<std::string, nlohmann::json> versions;
+  std::map<std::string, app::Composition> versions;
   AppRecords records;
   VolumeLedger ledger;
   DataBook book;
-  node::AppBackups backups;
+  app::AppBackups backups;
   std::map<std::string, Snapshot> snapshots;
   std::map<std::string, DataRequest> requests;
   double failure_rate = 0;  // of the runs on data
@@ -47,8 +47,8 @@ class ModelLeader {
   void store(VolumeLedger next);
   void roll_out(const std::string& app, AppRecord& record);
   void fail_rollout(AppRecord& record, const std::string& why) const;
-  void submit(const std::string& app, const AppRecord& record, const node::VolumeUsers& users);
-  void label_nodes(const node::VolumeUsers& users, bool prunes);
+  void submit(const std::string& app, const AppRecord& record, const app::VolumeUsers& users);
+  void label_nodes(const app::VolumeUsers& users, bool prunes);
   void hold_services();
   void take_steps();
   Progress take_step(DataJob& job);
@@ -61,7 +61,7 @@ class ModelLeader {
   Judge& judge_;
   ModelSwarm& swarm_;
   node::VolumePolicy policy_;
-  node::StackSettings stacks_;
+  app::StackSettings stacks_;
   std::map<std::string, DesiredApp> desired_;
   node::Obstacles obstacles_;
   std::set<std::string> told_;  // the sentences about lost data

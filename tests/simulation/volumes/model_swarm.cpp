@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "node/apps/tasks/placement.h"
+#include "docker/placement.h"
 
 namespace terrace::simulation {
 
-using node::Service;
-using node::SwarmNode;
-using node::SwarmTask;
-using node::TaskState;
+using docker::Service;
+using docker::SwarmNode;
+using docker::SwarmTask;
+using docker::TaskState;
 
 void ModelSwarm::add_worker(const std::string& zone) {
   // The order of the IDs says nothing about age.
@@ -40,7 +40,7 @@ void ModelSwarm::rebuild() {
 }
 
 void ModelSwarm::put_service(const nlohmann::json& spec) {
-  Service service = node::parse_service_spec(spec);
+  Service service = docker::parse_service_spec(spec);
   service.id = service.full_name;
   if (service.completions > 0) open_jobs_.insert(service.id);
   const auto known = std::ranges::find(docker.services, service.id, &Service::id);
@@ -56,14 +56,14 @@ std::string ModelSwarm::pick_node(const Service& service, const std::vector<std:
   for (const SwarmNode& node : docker.nodes) {
     const auto tasks = static_cast<uint64_t>(std::ranges::count_if(
         docker.tasks, [&](const SwarmTask& task) { return task.service_id == service.id && task.node_id == node.id; }));
-    if (node.is_schedulable() && node::satisfies(node, constraints) && tasks < node::max_tasks_per_node(service))
+    if (node.is_schedulable() && docker::satisfies(node, constraints) && tasks < docker::max_tasks_per_node(service))
       choices.emplace(tasks, scenario_.draw(), node.id);
   }
   return choices.empty() ? "" : std::get<std::string>(*choices.begin());
 }
 
 void ModelSwarm::use_volumes(const Service& service, const std::vector<std::string>& instances, bool is_complete) {
-  for (const node::Mount& mount : service.task.mounts) {
+  for (const docker::Mount& mount : service.task.mounts) {
     std::set<int> seen;
     for (const std::string& instance : instances) {
       Mark& mark = disks.at(instance)[mount.source];
@@ -99,7 +99,7 @@ void ModelSwarm::schedule_service(const Service& service) {
   std::erase_if(docker.tasks, [&](const SwarmTask& task) {
     if (task.service_id != service.id) return false;
     const auto node = std::ranges::find(docker.nodes, task.node_id, &SwarmNode::id);
-    const bool stays = node != docker.nodes.end() && node->is_up() && node::allows(service, *node) &&
+    const bool stays = node != docker.nodes.end() && node->is_up() && docker::allows(service, *node) &&
                        task.spec.volumes == service.task.volumes && instances.size() < service.replicas &&
                        (service.ports.empty() || std::ranges::count(instances, task.node_id) == 0);
     if (stays) instances.push_back(task.node_id);

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "docker/docker_view.h"
 #include "node/apps/tasks/worker_report.h"
-#include "node/docker/docker_view.h"
 #include "simulation/volumes/judge.h"
 
 namespace terrace::simulation {
@@ -28,20 +28,20 @@ class ModelSwarm {
   // Starts and stops tasks. Each that runs reads and writes its volumes.
   void schedule();
   // Runs one task of the service to its end. Returns false if no node meets the constraints.
-  bool run_once(const node::Service& service, const std::vector<std::string>& constraints);
+  bool run_once(const docker::Service& service, const std::vector<std::string>& constraints);
   bool has_all_tasks(const std::string& app) const;
   void report_volumes();
 
   int64_t now = 1'000'000;
-  node::DockerView docker;
+  docker::DockerView docker;
   node::WorkerReports reports;
   std::map<std::string, std::map<std::string, Mark>> disks;  // by instance and volume
   std::set<std::string> terminated;
 
  private:
-  std::string pick_node(const node::Service& service, const std::vector<std::string>& constraints);
-  void schedule_service(const node::Service& service);
-  void use_volumes(const node::Service& service, const std::vector<std::string>& instances, bool is_complete);
+  std::string pick_node(const docker::Service& service, const std::vector<std::string>& constraints);
+  void schedule_service(const docker::Service& service);
+  void use_volumes(const docker::Service& service, const std::vector<std::string>& instances, bool is_complete);
 
   Scenario& scenario_;
   Judge& judge_;

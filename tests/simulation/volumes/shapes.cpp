@@ -3,8 +3,8 @@
 #include <array>
 #include <stdexcept>
 
+#include "app/versions/package.h"
 #include "base/json_fields.h"
-#include "node/apps/versions/package.h"
 
 namespace terrace::simulation {
 
@@ -62,7 +62,7 @@ Json edited_project(Scenario& dice, Json project) {
   return project;
 }
 
-Json stored_document(const Json& project) {
+app::Composition stored_version(const Json& project) {
   Json file = project;
   for (const auto& [name, service] : project.at("services").items()) {
     for (Json& other : file["services"]) {
@@ -73,9 +73,9 @@ Json stored_document(const Json& project) {
   const FileReader read = [&](const std::string& path) {
     return path == "compose.yaml" ? std::optional(json_text(file)) : std::nullopt;
   };
-  const auto package = node::package_application("shop", read, {});
+  const auto package = app::package_application("shop", read, {});
   if (!package.ok()) throw std::logic_error(package.error().summary);
-  return package->composition.document;
+  return package->composition;
 }
 
 }  // namespace terrace::simulation

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "app/composition.h"
 #include "simulation/scenario.h"
 
 namespace terrace::simulation {
@@ -20,7 +21,7 @@ auto one_of(Scenario& dice, const Range& range) {
 nlohmann::json new_project(Scenario& dice);
 nlohmann::json edited_project(Scenario& dice, nlohmann::json project);
 
-// Returns the document that `terrace apps deploy` stores for a project.
-nlohmann::json stored_document(const nlohmann::json& project);
+// Returns the version that `terrace apps deploy` stores for a project.
+app::Composition stored_version(const nlohmann::json& project);
 
 }  // namespace terrace::simulation

@@ -1,5 +1,5 @@
 // Tests the reading of stored versions, whose meaning never changes, and the files of an application.
-#include "node/apps/compat/compose.h"
+#include "app/compat/compose.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -8,10 +8,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/compat/variables.h"
 #include "base/json_fields.h"
 #include "compose/yaml.h"
-#include "node/apps/compat/variables.h"
-#include "node/apps/versions/repository.h"
+#include "node/apps/deploy/repository.h"
 
 namespace terrace::node {
 namespace {

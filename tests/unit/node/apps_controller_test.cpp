@@ -6,11 +6,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/registry/ecr_login.h"
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/leader_terms.h"
-#include "node/apps/registry/ecr_login.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "records/catalog.h"

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/loop.h"
+#include "docker/docker_view.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/tasks/swarm_logs.h"
-#include "node/docker/docker_view.h"
 #include "support/scripted_network.h"
 
 namespace terrace::node {

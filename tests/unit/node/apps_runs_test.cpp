@@ -4,13 +4,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/versions/migrations.h"
+#include "app/versions/package.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "compose/cron.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/runs/run_services.h"
-#include "node/apps/versions/migrations.h"
-#include "node/apps/versions/package.h"
 #include "records/runs.h"
 
 namespace terrace::node {

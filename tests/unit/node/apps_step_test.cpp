@@ -6,9 +6,9 @@
 #include <gtest/gtest.h>
 
 #include "base/json_fields.h"
+#include "node/apps/deploy/repository.h"
 #include "node/apps/state/report.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/versions/repository.h"
 #include "unit/node/docker_lists.h"
 
 namespace terrace::node {

@@ -22,15 +22,19 @@ Json deployed(const std::string& app, const std::string& name, const std::string
   return {{"Spec", spec}};
 }
 
+AppService service_of(const Json& written) {
+  return read_services({Json{{"services", {{"web", written}}}}}).at("web");
+}
+
 int port_of(const std::string& name, const Json& services, const Json& own = Json::object()) {
-  return lock_ports("shop", {{"services", {{name, own}}}}, {{name, {"shop_data"}}}, parse_services(services)).at(name);
+  return lock_ports("shop", {{name, service_of(own)}}, {{name, {"shop_data"}}}, parse_services(services)).at(name);
 }
 
 TEST(AppsVolumeLock, IsLeftOutOnlyWhereTheFileAsksForTwoTasksOnANode) {
-  const auto with_deploy = [](const char* deploy) { return Json{{"deploy", Json::parse(deploy)}}; };
-  EXPECT_TRUE(can_lock(Json::object(), 1, 0));
-  EXPECT_TRUE(can_lock(Json::object(), 3, 3));
-  EXPECT_FALSE(can_lock(Json::object(), 3, 2));
+  const auto with_deploy = [](const char* deploy) { return service_of({{"deploy", Json::parse(deploy)}}); };
+  EXPECT_TRUE(can_lock(AppService(), 1, 0));
+  EXPECT_TRUE(can_lock(AppService(), 3, 3));
+  EXPECT_FALSE(can_lock(AppService(), 3, 2));
   EXPECT_TRUE(can_lock(with_deploy(R"({"placement": {"max_replicas_per_node": 1}})"), 3, 2));
   EXPECT_FALSE(can_lock(with_deploy(R"({"update_config": {"order": "start-first"}})"), 1, 2));
   EXPECT_FALSE(can_lock(with_deploy(R"({"rollback_config": {"order": "start-first"}})"), 1, 2));
@@ -45,14 +49,14 @@ TEST(AppsVolumeLock, AServiceKeepsItsPortAndTakesNobodyElses) {
 }
 
 TEST(AppsVolumeLock, EachOfAThousandServicesGetsItsOwnPort) {
-  Json document;
+  AppServices services;
   std::map<std::string, std::set<std::string>> locked;
   for (int number = 0; number < 1000; ++number) {
-    document["services"][std::to_string(number)] = Json::object();
+    services[std::to_string(number)] = {};
     locked[std::to_string(number)] = {fmt::format("shop_{}", number / 2)};
   }
   std::set<int> ports;
-  for (const auto& [name, port] : lock_ports("shop", document, locked, {})) ports.insert(port);
+  for (const auto& [name, port] : lock_ports("shop", services, locked, {})) ports.insert(port);
   EXPECT_EQ(std::tuple(ports.size(), *ports.begin(), *ports.rbegin()), std::tuple(1000U, 61000, 61999));
 }
 

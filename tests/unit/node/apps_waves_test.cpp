@@ -1,4 +1,4 @@
-#include "node/apps/versions/waves.h"
+#include "app/versions/waves.h"
 
 #include <random>
 

@@ -7,14 +7,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/backups/restore_scope.h"
+#include "app/volumes/copies.h"
 #include "base/loop.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/data_runs.h"
 #include "node/apps/data/ledger_changes.h"
-#include "node/apps/data/restore_scope.h"
-#include "node/apps/volumes/copies.h"
 #include "node/database/postgres.h"
 #include "node/runtime/image_sources.h"
 

@@ -1,7 +1,7 @@
 // Docker's responses to GET /services, /tasks and /nodes, for tests that build and edit them.
 #pragma once
 
-#include "node/docker/docker_view.h"
+#include "docker/docker_view.h"
 
 namespace terrace::node {
 

@@ -1,12 +1,12 @@
 // Fuzzes the agent's inputs: documents in the bucket and in etcd, its configuration, applications, and client calls.
 #include <gtest/gtest.h>
 
+#include "app/compat/variables.h"
+#include "app/render/render.h"
+#include "app/versions/package.h"
 #include "compose/env_file.h"
-#include "node/apps/compat/variables.h"
-#include "node/apps/deploy/render.h"
 #include "node/apps/state/report.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/versions/package.h"
 #include "node/boot/ignition.h"
 #include "node/etcd/documents.h"
 #include "node/etcd/etcd_calls.h"

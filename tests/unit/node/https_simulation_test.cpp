@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "app/render/render.h"
 #include "base/json_fields.h"
 #include "base/random.h"
-#include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/proxy/proxy_step.h"
 #include "unit/node/docker_lists.h"

@@ -3,11 +3,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/admission/admission.h"
+#include "app/public_hosts.h"
+#include "app/versions/package.h"
 #include "base/json_fields.h"
 #include "compose/https_label.h"
-#include "node/apps/deploy/render.h"
 #include "node/apps/tasks/public_services.h"
-#include "node/apps/versions/package.h"
 #include "node/proxy/proxy_step.h"
 
 namespace terrace::node {
@@ -79,7 +80,8 @@ TEST(Https, RefusesWhatCannotBeServed) {
 
 TEST(Https, AHostIsInTheCertificateAndBelongsToOneApplication) {
   const auto checked = [](const char* label, const char* domain, const char* settings = "{}") {
-    return refusal(check_certificate(public_web(label, in_web(settings))->composition, {domain, {"eu.example.net"}}));
+    const HttpsSettings https{domain, {"eu.example.net"}};
+    return refusal(admit("shop", public_web(label, in_web(settings))->composition, {.https = &https}));
   };
   EXPECT_EQ(checked("example.com:1,a.example.com/api:1,a.eu.example.net:1", "example.com"), "");
   for (const char* label : {"a.b.example.com:1", "myexample.com:1", "example.com.org:1"})
@@ -92,8 +94,9 @@ TEST(Https, AHostIsInTheCertificateAndBelongsToOneApplication) {
   EXPECT_THAT(checked("", "example.com", R"({"ports": ["9981:80"]})"), HasSubstr("can't publish port 9981"));
   EXPECT_EQ(checked("", "", R"({"ports": ["9981:80"]})"), "");
   const Composition composition = public_web("example.com:1")->composition;
-  EXPECT_EQ(refusal(check_hosts_are_free("shop", composition, {{"example.com", "shop"}})), "");
-  EXPECT_THAT(refusal(check_hosts_are_free("shop", composition, {{"example.com", "blog"}})), HasSubstr("blog has it"));
+  EXPECT_EQ(refusal(admit("shop", composition, {.host_owners = {{"example.com", "shop"}}})), "");
+  EXPECT_THAT(refusal(admit("shop", composition, {.host_owners = {{"example.com", "blog"}}})),
+              HasSubstr("blog has it"));
 }
 
 TEST(Https, APathOrARedirectBelongsToTheApplicationOfItsHost) {
@@ -108,7 +111,7 @@ TEST(Https, APathOrARedirectBelongsToTheApplicationOfItsHost) {
   EXPECT_EQ(*parse_routes(routes_text(routes)), routes);
   EXPECT_EQ(Json::parse(routes_text(routes))["hosts"].size(), 1U) << "older proxies know no others";
   EXPECT_THAT(
-      refusal(check_hosts_are_free("blog", public_web("example.com/a:1")->composition, {{"example.com", "shop"}})),
+      refusal(admit("blog", public_web("example.com/a:1")->composition, {.host_owners = {{"example.com", "shop"}}})),
       HasSubstr("shop has it"));
 }
 

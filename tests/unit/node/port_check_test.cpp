@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/curl_network.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 #include "support/memory_file_system.h"
 #include "support/scripted_network.h"
 

@@ -6,14 +6,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/backups/restored_copies.h"
+#include "app/volumes/copies.h"
+#include "docker/placement.h"
 #include "node/apps/data/data_jobs.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/ledger_changes.h"
-#include "node/apps/data/restored_copies.h"
 #include "node/apps/runs/outdated_migrations.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/inventory.h"
@@ -94,7 +94,7 @@ class Ledger : public testing::Test {
   }
   Result<VolumeLedger, RolloutRefusal> deploy(const char* services, NodeSupply supply = {}) const {
     const Json document{{"services", Json::parse(services)}};
-    return place_rollout(view(), ledger_, {"shop", users_in(document, "shop", {}), {}, true}, supply);
+    return place_rollout(view(), ledger_, {"shop", users_in(Composition{document}, "shop", {}), {}, true}, supply);
   }
 
   int64_t now_ = 1000;
@@ -241,7 +241,7 @@ TEST_F(Ledger, AnExternalVolumeIsCreatedOnlyOnRequest) {
   record.phase = AppPhase::kDeploying;
   record.is_requested = true;
   record.request = "r2";
-  PlacementRequest request = placement_request("shop", document, {}, record);
+  PlacementRequest request = placement_request("shop", {document}, {}, record);
   EXPECT_THAT(place_rollout(view(), ledger_, request, {}).error().missing_volumes, ElementsAre("old"));
   request.empty_volumes = {"old"};
   EXPECT_TRUE(place_rollout(view(), ledger_, request, {}).ok());

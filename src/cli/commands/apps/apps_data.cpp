@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/backups/restore_scope.h"
 #include "base/json_fields.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
@@ -13,7 +14,6 @@
 #include "cluster/apps/request_wait.h"
 #include "cluster/apps/restore.h"
 #include "cluster/apps/volumes.h"
-#include "node/apps/data/restore_scope.h"
 
 namespace terrace::cli {
 
@@ -213,7 +213,7 @@ constexpr Command kVolumeCommands[] = {
 std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
   if (job.backup.empty() || !scope) return "";
   return fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}{}{}\".", job.app, job.backup,
-                     node::scope_options(*scope), takes_secrets ? " -secrets" : "");
+                     app::scope_options(*scope), takes_secrets ? " -secrets" : "");
 }
 
 // An unset variable in a script must not stand for all nodes.

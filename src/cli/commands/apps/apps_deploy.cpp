@@ -1,16 +1,16 @@
 // terrace apps check, deploy, rollback, scale, restart, maintenance and remove.
 #include <fmt/format.h>
 #include <charconv>
+#include "app/render/description.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/line_diff.h"
 #include "cli/views/yaml_text.h"
-#include "cluster/apps/image_builds.h"
 #include "cluster/apps/maintenance.h"
+#include "cluster/apps/project_deploy.h"
 #include "modules/git.h"
-#include "node/apps/deploy/deployment.h"
 
 namespace terrace::cli {
 
@@ -81,12 +81,12 @@ Result<Variables> variables_without_aws(cluster::Directory& directory, const std
   constexpr const char* kNoBucket = "bucket";
   if (!cluster_name.empty()) TRY(cluster::check_cluster_name(cluster_name));
   if (!cluster_name.empty() || !directory.files.exists(cluster::kValuesFile))
-    return node::platform_variables(cluster_name.empty() ? "cluster" : cluster_name, kNoAccount, "region", kNoBucket);
+    return app::platform_variables(cluster_name.empty() ? "cluster" : cluster_name, kNoAccount, "region", kNoBucket);
   TRY(directory.read());
   const cluster::Values& values = directory.values();
-  return node::platform_variables(values.name,
-                                  values.allowed_account_ids.size() == 1 ? values.allowed_account_ids[0] : kNoAccount,
-                                  values.region, kNoBucket);
+  return app::platform_variables(values.name,
+                                 values.allowed_account_ids.size() == 1 ? values.allowed_account_ids[0] : kNoAccount,
+                                 values.region, kNoBucket);
 }
 
 std::vector<std::string> stored_secrets(const LocalApp& app) {
@@ -114,7 +114,7 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"harmless", app->package.harmless},
           {"translations", app->package.translations},
           {"builds", builds},
-          {"stack", cluster::describe_version(app->package.composition)}};
+          {"stack", app::describe_version(app->package.composition)}};
 }
 
 int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
@@ -124,11 +124,11 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
     reporter.note(fmt::format("The project can't be deployed: {}.", count_text(app.error().more.size() + 1, "error")));
     return 1;
   }
-  const node::AppPackage& package = app->package;
+  const app::AppPackage& package = app->package;
   context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
   if (!app->secrets.empty())
     context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
-  context.print(yaml_text(cluster::describe_version(package.composition)));
+  context.print(yaml_text(app::describe_version(package.composition)));
   cluster::report_warnings(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
@@ -141,8 +141,8 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
 Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bool json) {
   if (!plan.running_name.empty() && !plan.running)
     return Failure{action_failed("Reading version " + plan.running_name, "it is missing or damaged in the bucket")};
-  const nlohmann::json before = plan.running ? cluster::describe_version(plan.running->composition) : nlohmann::json();
-  const nlohmann::json next = cluster::describe_version(plan.app.package.composition);
+  const nlohmann::json before = plan.running ? app::describe_version(plan.running->composition) : nlohmann::json();
+  const nlohmann::json next = app::describe_version(plan.app.package.composition);
   const bool has_changes = before != next || !plan.changed_secrets.empty() || !plan.builds.empty();
   if (json) {
     const nlohmann::json result{
@@ -176,20 +176,6 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
   if (plan.running && !plan.running->stored.version.images.value_or(PinnedImages()).empty())
     context.print("A deploy also looks up the tags of the images again.\n");
   return {};
-}
-
-// An application that stays private hears it once.
-std::string label_proposal(const Apps& apps, const cluster::DeployPlan& plan) {
-  const std::optional<node::StackSettings>& settings = apps.settings();
-  if (plan.running || !settings) return {};
-  return cluster::propose_public_label(plan.app.name, plan.app.package.composition, settings->https.domain);
-}
-
-std::string next_command(const Apps& apps, const cluster::DeployPlan& plan) {
-  const ListedApp* listed = apps.listed(plan.app.name);
-  if (plan.running || listed == nullptr || !listed->database) return "terrace apps logs -follow " + plan.app.name;
-  return fmt::format("terrace apps logs -follow {0}, or to load your data, terrace apps import {0} DUMP",
-                     plan.app.name);
 }
 
 Result<cluster::ScaleChanges> parse_scales(const Arguments& rest) {
@@ -232,7 +218,7 @@ int apps_check_command(Context& context, const Arguments& arguments) {
     SystemProcesses processes(context.network);
     const Result<cluster::AppFolder, AppProblem> opened = folder.open(directory, processes, rest);
     const Result<LocalApp, AppProblem> read =
-        opened.ok() ? opened->read(opened->new_name(variables), variables) : Failure{opened.error()};
+        opened.ok() ? cluster::check_project(*opened, variables) : Failure{opened.error()};
     if (!json) return print_check(context, directory.reporter, read);
     context.print(json_text(check_result(read), 2) + "\n");
     return read.ok() ? 0 : 1;
@@ -241,9 +227,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
   FolderFlags folder_flags;
-  bool is_dry_run = false;
   bool is_approved = false;
-  cluster::BuildOptions building;
+  cluster::DeployOptions options;
   std::vector<std::string> platforms;
   Flags flags("apps deploy [options] [FOLDER]",
               "Deploys the application in a folder with a compose.yaml, by default the working directory, and waits "
@@ -252,48 +237,36 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
               "without its override file.");
   AppsCommand command(context, flags);
   folder_flags.add_to(flags);
-  flags.boolean("build", &building.builds_all, "Also build the services whose image can be pulled.");
+  flags.boolean("build", &options.building.builds_all, "Also build the services whose image can be pulled.");
   flags.list("platform", &platforms, "PLATFORMS",
              "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
   flags.boolean("auto-approve", &is_approved,
                 "If the application must be listed, add it to cluster.tfvars and apply its stacks without asking.");
-  flags.boolean("dry-run", &is_dry_run, "Show what differs from the running version. Build and change nothing.");
+  flags.boolean("dry-run", &options.is_dry_run,
+                "Show what differs from the running version. Build and change nothing.");
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   return run_query(context, command.json, [&](cluster::Directory& directory) -> Result<int> {
     SystemProcesses processes(context.network);
     const cluster::AppFolder folder = TRY(cluster::checked(folder_flags.open(directory, processes, command.rest)));
-    building.platforms = TRY(parse_platforms(platforms));
-    Apps apps = TRY(Apps::open(directory, command.cluster_name, !is_dry_run));
-    const cluster::Buildx buildx(directory, processes);
-    cluster::DeployPlan plan = TRY(cluster::read_deploy(apps, folder));
-    TRY(cluster::choose_builds(apps, buildx, building, plan));
-    const std::string proposal = label_proposal(apps, plan);
-    apps.reporter.note(proposal);
-    if (const std::optional<cluster::MissingListing> missing = TRY(cluster::find_missing_listing(apps, plan))) {
-      if (is_dry_run || command.json || command.cluster_name) return Failure{missing->error};
-      TRY(offer_listing(context, directory, *missing, is_approved));
-      TRY(apps.read_settings());
-      if (apps.listed(plan.app.name) == nullptr) return Failure{missing->error};
-      TRY(cluster::refresh_deploy(apps, plan));
+    options.building.platforms = TRY(parse_platforms(platforms));
+    if (!options.is_dry_run) options.commit = commit_of(context, FolderFlags::path_in(command.rest));
+    if (!command.json && !command.cluster_name) {
+      options.list = [&](const cluster::MissingListing& missing) {
+        return offer_listing(context, directory, missing, is_approved);
+      };
     }
-    TRY(cluster::use_running_images(apps, plan));
-    TRY(cluster::check_deploy(apps, plan));
-    if (is_dry_run) return context.exit_code(print_differences(context, plan, command.json));
-    plan.commit = commit_of(context, FolderFlags::path_in(command.rest));
-    if (!plan.builds.empty()) {
-      const Signals signals(context);
-      TRY(cluster::build_images(apps, buildx, building, plan));
-      TRY(cluster::require_no_session_lock(directory, apps.cluster));  // a build can take long
-      TRY(cluster::refresh_deploy(apps, plan));
-      TRY(cluster::check_deploy(apps, plan));
-      TRY(directory.reporter.check_interrupt());
-    }
-    const std::string next = proposal.empty() ? next_command(apps, plan) : "add the label above, and deploy again";
-    const Result<cluster::AppRequest> request = cluster::deploy(apps, std::move(plan));
-    if (!request.ok()) return request_exit_code(context, Failure{request.error()});
-    const int code = TRY(command.await(apps, *request));
-    if (code == 0 && !command.detach) apps.reporter.say("Next: " + next);
+    options.with_signals = [&](const cluster::DeployOptions::Step& step, bool has_changed) {
+      Signals signals(context);
+      signals.has_changed = has_changed;
+      return step();
+    };
+    Apps apps = TRY(Apps::open(directory, command.cluster_name, !options.is_dry_run));
+    const Result<cluster::ProjectDeploy> done = cluster::deploy_project(directory, processes, apps, folder, options);
+    if (!done.ok()) return request_exit_code(context, Failure{done.error()});
+    if (!done->request) return context.exit_code(print_differences(context, done->plan, command.json));
+    const int code = TRY(command.await(apps, *done->request));
+    if (code == 0 && !command.detach) apps.reporter.say("Next: " + done->next_step);
     return code;
   });
 }

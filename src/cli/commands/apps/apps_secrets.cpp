@@ -43,10 +43,10 @@ constexpr const char* kPasswordAdvice =
 std::optional<int> parse_names(Context& context, Flags& flags, AppsCommand& command, const Arguments& arguments) {
   flags.reads_secret(kValueAdvice);
   if (auto code = command.parse(arguments)) return code;
-  if (const Status<AppProblem> name = node::check_app_name(command.rest[0]); !name.ok())
+  if (const Status<AppProblem> name = app::check_app_name(command.rest[0]); !name.ok())
     return context.fail("Invalid name of an application", name.error().detail + " " + kValueAdvice);
   if (command.rest.size() == 1) return std::nullopt;
-  if (const Status<AppProblem> key = node::check_secret_key(command.rest[1]); !key.ok())
+  if (const Status<AppProblem> key = app::check_secret_key(command.rest[1]); !key.ok())
     return context.fail("Invalid key", key.error().detail + " " + kValueAdvice);
   return std::nullopt;
 }
@@ -116,8 +116,8 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
   command.add_wait_flags();
   if (auto code = parse_names(context, flags, command, arguments)) return *code;
   const std::string& app = command.rest[0];
-  if (command.rest[1] != node::kDatabaseSecret)
-    return context.fail(fmt::format("Only {} can be rotated", node::kDatabaseSecret),
+  if (command.rest[1] != app::kDatabaseSecret)
+    return context.fail(fmt::format("Only {} can be rotated", app::kDatabaseSecret),
                         fmt::format("To change another secret, run \"terrace apps secret set {} KEY\".", app));
   if (!form.empty() && form != "verified" && form != "plain")
     return context.fail("Invalid value for -url", "The forms are verified and plain.");
@@ -133,8 +133,7 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
     const Result<std::string> login = cluster::await_rotation(apps, rotation, command.timeout);
     if (!login.ok()) return command.end_wait(login.error());
     if (command.json) context.print_json({{"login", *login}, {"name", app}, {"state", "rotated"}});
-    apps.reporter.say(
-        fmt::format("{} of {} is rotated. The old password no longer works.", node::kDatabaseSecret, app));
+    apps.reporter.say(fmt::format("{} of {} is rotated. The old password no longer works.", app::kDatabaseSecret, app));
     return 0;
   });
 }

@@ -24,7 +24,7 @@ int renew_restored_server(Context& context, const std::vector<std::string>& apps
   if (const int code = up_command(context, up); code != 0) return code;
   int worst = 0;
   for (const std::string& app : apps)
-    worst = std::max(worst, apps_secret_command(context, {"rotate", app, node::kDatabaseSecret}));
+    worst = std::max(worst, apps_secret_command(context, {"rotate", app, app::kDatabaseSecret}));
   return worst;
 }
 

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "app/backups/restic.h"
 #include "base/json_fields.h"
 #include "base/own_process.h"
 #include "cli/commands/lab/lab_boot.h"
@@ -21,7 +22,6 @@
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
-#include "node/apps/data/data_runs.h"
 #include "node/database/postgres.h"
 #include "node/proxy/proxy.h"
 
@@ -290,8 +290,7 @@ class Up {
   bool add_images() {
     const auto on_path = [&](const char* name) { return find_program(context_.environment.get("PATH"), name); };
     if (options_.https && !add_image(node::kDefaultProxyImage, {on_path("haproxy")})) return false;
-    if (options_.backups && !add_image(node::kDefaultResticImage, {on_path("restic"), on_path("busybox")}))
-      return false;
+    if (options_.backups && !add_image(app::kDefaultResticImage, {on_path("restic"), on_path("busybox")})) return false;
     if (!options_.emulator.applications) return true;
     std::vector<std::string> clients = {find_psql(context_)};
     const std::string folder = directory_of(clients.front());

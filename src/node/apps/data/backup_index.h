@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "app/backups/backup_bucket.h"
 #include "base/loop.h"
-#include "node/apps/data/backup_bucket.h"
+#include "records/data_report.h"
 
 namespace terrace::node {
 

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "app/volumes/copies.h"
 #include "base/age.h"
 #include "base/clock.h"
 #include "compose/cron.h"
 #include "compose/labels.h"
-#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 

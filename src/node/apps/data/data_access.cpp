@@ -2,15 +2,15 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/backup_keys.h"
+#include "app/parameters.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/files.h"
-#include "node/apps/data/backup_keys.h"
+#include "docker/labels.h"
 #include "node/apps/data/scratch_databases.h"
-#include "node/apps/state/parameters.h"
 #include "node/database/postgres.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -23,15 +23,6 @@ Failure<Error> access_error(Error error) {
 }
 
 }  // namespace
-
-std::string restic_repository(const aws::Client& client, const BackupSettings& backups, const std::string& app,
-                              const std::string& key) {
-  std::string endpoint = aws::custom_endpoint(client.config(), "s3", "s3");
-  if (endpoint.empty())
-    endpoint =
-        fmt::format("https://s3.{}.{}", backups.region, client.partitions().of_region(backups.region).dns_suffix);
-  return fmt::format("s3:{}/{}/{}", endpoint, backups.bucket, restic_folder(app, key));
-}
 
 Task<Result<RunAccess>> DataAccess::with_password(RunAccess access, std::string identity, std::string password) {
   access.secret_name = "terrace-data-" + short_hash(identity);

@@ -20,10 +20,6 @@ struct DatabaseLogin {
 // Reads the application's secret. Fails with kRefused if trying again is useless.
 Task<Result<DatabaseLogin>> read_database_login(aws::Client& client, std::string cluster, std::string app);
 
-// Returns the value of RESTIC_REPOSITORY. `key` is an ID.
-std::string restic_repository(const aws::Client& client, const BackupSettings& backups, const std::string& app,
-                              const std::string& key);
-
 class DataAccess {
  public:
   DataAccess(aws::Client& client, DockerEngine& docker, const Settings& settings)

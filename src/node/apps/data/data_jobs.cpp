@@ -7,14 +7,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/copies.h"
 #include "base/age.h"
 #include "base/try.h"
 #include "compose/files.h"
+#include "docker/placement.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/step_text.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
 
 namespace terrace::node {

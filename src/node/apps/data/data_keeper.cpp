@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "app/compat/compose.h"
 #include "base/age.h"
 #include "base/try.h"
-#include "node/apps/compat/compose.h"
+#include "docker/labels.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

@@ -14,6 +14,7 @@
 #include "node/apps/placement/volume_keeper.h"
 #include "node/apps/runs/run_keeper.h"
 #include "node/apps/state/desired_state.h"
+#include "node/apps/state/stack_settings_cache.h"
 
 namespace terrace::node {
 

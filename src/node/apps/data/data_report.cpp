@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "app/volumes/copies.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_jobs.h"
-#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 

@@ -6,16 +6,16 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "app/backups/restored_copies.h"
 #include "base/embedded.h"
 #include "base/encoding.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "docker/labels.h"
+#include "docker/volume.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
-#include "node/apps/data/restored_copies.h"
 #include "node/apps/data/writer_pause.h"
-#include "node/docker/labels.h"
-#include "node/docker/volume.h"
 #include "node/runtime/image_sources.h"
 #include "records/node_condition.h"
 

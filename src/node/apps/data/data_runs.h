@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "app/backups/restic.h"
 #include "node/apps/data/data_jobs.h"
 #include "records/logs.h"
 
 namespace terrace::node {
 
-inline constexpr const char* kDefaultResticImage = "ghcr.io/restic/restic:0.18.1";
 // The exit code of a load that has failed outside of a transaction.
 inline constexpr int kPartlyLoaded = 70;
 // The exit code of a step of a trial restore that says nothing about the backup, such as for lack of room.

@@ -6,13 +6,13 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/try.h"
-#include "node/apps/data/backup_keys.h"
+#include "docker/placement.h"
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/run_result.h"
+#include "node/apps/data/sealed_passwords.h"
 #include "node/apps/deploy/deployment.h"
-#include "node/apps/tasks/placement.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/apps/volumes/copies.h"
+#include "app/volumes/copies.h"
 
 namespace terrace::node {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/versions/stack_settings.h"
-#include "node/apps/volumes/users.h"
+#include "app/stack_settings.h"
+#include "app/volumes/users.h"
 #include "node/apps/volumes/volume_view.h"
 #include "records/data_jobs.h"
 

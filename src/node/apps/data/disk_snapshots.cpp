@@ -6,8 +6,8 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "docker/volume.h"
 #include "node/boot/disks.h"
-#include "node/docker/volume.h"
 
 namespace terrace::node {
 

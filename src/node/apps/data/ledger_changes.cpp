@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/apps/volumes/copies.h"
+#include "app/volumes/copies.h"
 #include "node/apps/volumes/ledger.h"
 
 namespace terrace::node {

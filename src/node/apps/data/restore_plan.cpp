@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/backups/restored_copies.h"
+#include "app/volumes/copies.h"
 #include "base/try.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/ledger_changes.h"
-#include "node/apps/data/restored_copies.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/ledger.h"
 #include "node/apps/volumes/rollout.h"
 

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/backup_keys.h"
 #include "base/encoding.h"
 #include "compose/files.h"
-#include "node/apps/data/backup_keys.h"
 #include "node/apps/data/data_access.h"
 #include "node/database/login_sql.h"
 

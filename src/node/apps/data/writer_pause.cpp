@@ -6,9 +6,9 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "base/try.h"
+#include "docker/labels.h"
 #include "node/apps/tasks/logs.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/docker/labels.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

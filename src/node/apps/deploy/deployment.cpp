@@ -5,28 +5,28 @@
 #include <filesystem>
 #include <set>
 
+#include "app/admission/admission.h"
+#include "app/admission/image_fit.h"
+#include "app/compat/compose.h"
+#include "app/parameters.h"
+#include "app/registry/ecr_login.h"
+#include "app/render/api_settings.h"
+#include "app/versions/migrations.h"
+#include "app/versions/waves.h"
+#include "app/volumes/copies.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/try.h"
-#include "node/apps/deploy/admission.h"
-#include "node/apps/deploy/api_settings.h"
+#include "docker/fields.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/registry/ecr_login.h"
 #include "node/apps/registry/images.h"
-#include "node/apps/state/parameters.h"
-#include "node/apps/tasks/image_fit.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
-#include "node/apps/versions/changes.h"
-#include "node/apps/versions/migrations.h"
-#include "node/apps/versions/waves.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/holds.h"
-#include "node/docker/fields.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 
@@ -65,15 +65,8 @@ DeploymentError from_docker(const DockerError& error) {
 
 std::vector<std::string> service_names(const Composition& composition) {
   std::vector<std::string> names;
-  for (const auto& [name, service] : composition.document.at("services").items()) names.push_back(name);
+  for (const auto& [name, service] : read_services(composition)) names.push_back(name);
   return names;
-}
-
-void mark_restarts(Composition& composition, const Restarts& restarts) {
-  Json& services = composition.document["services"];
-  for (const auto& [name, mark] : restarts) {
-    if (services.contains(name)) set_pair(services[name]["labels"], kRestartLabel, mark);
-  }
 }
 
 // Returns whether a task of a removed service still has one of the volumes open.
@@ -89,16 +82,9 @@ bool is_still_open(const DockerView& docker, const std::set<std::string>& volume
 
 }  // namespace
 
-Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
-                             const std::string& bucket) {
-  Variables variables{{"TERRACE_CLUSTER", cluster}, {"TERRACE_ACCOUNT", account}, {"TERRACE_REGION", region}};
-  if (!bucket.empty()) variables["TERRACE_BUCKET"] = bucket;
-  return variables;
-}
-
 Variables platform_variables(const Settings& settings, const ListedApp* listed) {
-  return platform_variables(settings.cluster, settings.account, settings.region,
-                            listed == nullptr ? "" : listed->bucket);
+  return app::platform_variables(settings.cluster, settings.account, settings.region,
+                                 listed == nullptr ? "" : listed->bucket);
 }
 
 Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::string app, std::string version) {
@@ -117,20 +103,16 @@ Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::st
   Result<Loaded, DeploymentError> loaded = co_await read(app, version);
   if (!loaded.ok()) co_return loaded;
   // The digests are part of the stored version, too.
-  Composition pinned = loaded->composition;
-  const PinnedImages images = loaded->stored.version.images.value_or(PinnedImages());
-  for (const auto& [name, image] : images) {
-    if (pinned.document["services"].contains(name)) pinned.document["services"][name]["image"] = image;
-  }
+  const Composition pinned = with_images(loaded->composition, loaded->stored.version.images.value_or(PinnedImages()));
   const ListedApp* listed = loaded->listed ? &*loaded->listed : nullptr;
-  const Status<AppProblem> checked = check_listed(app, pinned, listed);
+  const Status<AppProblem> checked = admit(app, pinned, {.applications = &parts_.stacks.applications});
   if (!checked.ok()) co_return Failure{permanent(checked.error())};
   std::set<std::string> registries = registries_of(loaded->composition);
   Result<Logins> logins = co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
   if (!logins.ok()) co_return Failure{retryable(logins.error().message)};
   loaded->logins = std::move(*logins);
-  const auto is_own = [&](const Json& service) { return listed->is_in_cluster_registry(text_at(service, "image")); };
-  if (listed == nullptr || std::ranges::none_of(pinned.document["services"], is_own)) co_return loaded;
+  const auto is_own = [&](const auto& each) { return listed->is_in_cluster_registry(each.second.image); };
+  if (listed == nullptr || std::ranges::none_of(read_services(pinned), is_own)) co_return loaded;
   Result<Login> token = co_await read_ecr_login(parts_.client);
   if (!token.ok()) co_return Failure{retryable(token.error().message)};
   loaded->logins[registry_of(listed->repository)] = std::move(*token);
@@ -159,13 +141,30 @@ Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded
   co_return Status<DeploymentError>();
 }
 
-Status<DeploymentError> AppDeployment::check_hosts(const std::string& app, const Composition& composition) const {
-  std::map<std::string, std::string> owners;
-  for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) owners[host] = route.app;
-  Status<AppProblem> checked = check_certificate(composition, parts_.stacks.https);
-  if (checked.ok()) checked = check_hosts_are_free(app, composition, owners);
-  if (!checked.ok()) return Failure{permanent(checked.error())};
-  return {};
+Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, const Loaded& loaded,
+                                                           const AppRecord& record) {
+  const std::string& version = record.target.version;
+  AdmissionFacts facts;
+  std::set<std::string> running;
+  if (record.phase != AppPhase::kRollingBack) {
+    for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
+    running.erase(version);
+  }
+  for (const std::string& name : running) {
+    Result<Loaded, DeploymentError> other = co_await read(app, name);
+    if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
+    if (other.ok()) facts.running.push_back(std::move(other->composition));
+  }
+  // A version that has run must still get a new secret or a new swarm after the domain or the nodes have changed.
+  if (version != record.good.version) {
+    facts.https = &parts_.stacks.https;
+    for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) facts.host_owners[host] = route.app;
+    facts.architectures = loaded.stored.version.architectures.value_or(ImageArchitectures());
+    facts.nodes = parts_.observed.docker().nodes;
+  }
+  const Status<AppProblem> admitted = admit(app, loaded.composition, facts);
+  if (!admitted.ok()) co_return Failure{permanent(admitted.error())};
+  co_return Status<DeploymentError>();
 }
 
 Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string app, DesiredApp desired) {
@@ -191,21 +190,6 @@ Task<Status<>> AppDeployment::keep_running_images(std::string app, std::string v
   if (!loaded.ok() && loaded.error().is_retryable) co_return Failure{loaded.error().why};
   if (loaded.ok()) kept = co_await look_up_images(parts_.docker, kept, loaded->composition, loaded->logins, parts_.log);
   co_return co_await complete_version(parts_.store, app, version, std::move(**stored));
-}
-
-Task<Status<DeploymentError>> AppDeployment::check_against_running(std::string app, std::string version,
-                                                                   Composition next) {
-  std::set<std::string> running;
-  for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
-  running.erase(version);
-  for (const std::string& name : running) {
-    const Result<Loaded, DeploymentError> other = co_await read(app, name);
-    if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
-    if (!other.ok()) continue;
-    const Status<AppProblem> checked = check_change(app, other->composition, next);
-    if (!checked.ok()) co_return Failure{permanent(checked.error())};
-  }
-  co_return Status<DeploymentError>();
 }
 
 Task<Result<std::string, DeploymentError>> AppDeployment::secret_value(std::string app, NewSecret secret) {
@@ -270,11 +254,11 @@ Task<Status<DeploymentError>> AppDeployment::remove_service(Service service, std
 Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Composition next,
                                                           std::vector<std::string> starting) {
   const std::vector<ServiceView> running = parts_.observed.services(app);
+  const AppServices services = read_services(next);
   std::set<std::string> needed;
   for (const std::string& name : starting) {
-    const Json& service = next.document["services"][name];
     if (std::ranges::count(running, name, &ServiceView::name) == 0)
-      needed.merge(mounts_in(app, next.document, service).volumes);
+      needed.merge(mounts_in(app, next, services.at(name)).volumes);
   }
   bool is_open = is_still_open(parts_.observed.docker(), needed);
   const std::vector<Service> retiring = retiring_services(app, service_names(next));
@@ -394,33 +378,32 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, const Loade
 }
 
 ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
-  const Json& document = loaded.composition.document;
+  const AppServices services = read_services(loaded.composition);
   const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
   const DockerView& docker = parts_.observed.docker();
-  const VolumeUsers users = users_in(document, app, scales);
+  const VolumeUsers users = users_in(loaded.composition, app, scales);
   ServiceAdditions all;
   std::map<std::string, std::set<std::string>> locked;
-  for (const auto& [name, service] : object_at(document, "services").items()) {
+  for (const auto& [name, service] : services) {
     ServiceAddition& addition = all[name];
     if (images.contains(name)) addition.image = images.at(name);
     if (const auto& errors = loaded.stored.version.registry_errors; errors.contains(name))
       addition.labels[kRegistryErrorLabel] = errors.at(name);
-    const std::string login = login_for(loaded.logins, text_at(service, "image")).id;
+    const std::string login = login_for(loaded.logins, service.image).id;
     if (!login.empty()) addition.labels[kLoginLabel] = login;
-    const Json& deploy = object_at(service, "deploy");
-    const uint64_t replicas = deploy.contains("replicas") ? number_at(deploy, "replicas") : 1;
+    const uint64_t replicas = scales.contains(name) ? scales.at(name) : service.replicas;
     const VolumeUser* user = find_user(users, name);
     if (user != nullptr) {
       addition.constraints = {hold_for(*user, parts_.volumes)};
       addition.labels[kHeldLabel] = "1";
     }
-    std::set<std::string> volumes = mounts_in(app, document, service).volumes;
-    if (volumes.empty() || is_idle(service)) continue;
+    std::set<std::string> volumes = mounts_in(app, loaded.composition, service).volumes;
+    if (volumes.empty() || service.is_idle()) continue;
     addition.labels[kLockLabel] = "0";
     const size_t nodes = user == nullptr ? 1 : places_of(*user, parts_.volumes).size();
-    if (can_lock(service, scales.contains(name) ? scales.at(name) : replicas, nodes)) locked[name] = std::move(volumes);
+    if (can_lock(service, replicas, nodes)) locked[name] = std::move(volumes);
   }
-  for (const auto& [name, port] : lock_ports(app, document, locked, docker.services)) {
+  for (const auto& [name, port] : lock_ports(app, services, locked, docker.services)) {
     all[name].lock = port;
     all[name].labels[kLockLabel] = std::to_string(port);
   }
@@ -461,22 +444,15 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   Result<Loaded, DeploymentError> loaded = co_await load(app, name);
   if (!loaded.ok()) co_return Failure{loaded.error()};
   const Composition& composition = loaded->composition;
-  Status<DeploymentError> done;
-  if (record.phase != AppPhase::kRollingBack) done = co_await check_against_running(app, name, composition);
-  // A version that has run must still get a new secret or a new swarm after the domain has changed.
-  if (done.ok() && name != record.good.version) done = check_hosts(app, composition);
-  if (done.ok()) done = co_await add_listing(app, *loaded, record);
-  if (!done.ok()) co_return Failure{done.error()};
   AppVersion& version = loaded->stored.version;
   if (!version.architectures) {  // an older program has stored it
     version = co_await look_up_images(parts_.docker, version, composition, loaded->logins, parts_.log);
     const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }
-  const std::vector<SwarmNode>& nodes = parts_.observed.docker().nodes;
-  const Status<AppProblem> fits = check_images_fit(composition, *version.architectures, nodes);
-  if (!fits.ok() && name != record.good.version) co_return Failure{permanent(fits.error())};
-  avoid_unfit_nodes(loaded->composition, *version.architectures, nodes);
+  CO_TRY(co_await check_rollout(app, *loaded, record));
+  CO_TRY(co_await add_listing(app, *loaded, record));
+  avoid_unfit_nodes(loaded->composition, *version.architectures, parts_.observed.docker().nodes);
   mark_restarts(loaded->composition, record.target.restarts);
   std::set<std::string> keys;
   for (const auto& [key, secret] : composition.secrets) {
@@ -490,16 +466,14 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
   SecretVersions secrets = version.secrets;
   secrets.merge(record.secrets_in_use());
-  const Status<RolloutRefusal> placed =
-      co_await parts_.place(placement_request(app, composition.document, desired, record));
+  const Status<RolloutRefusal> placed = co_await parts_.place(placement_request(app, composition, desired, record));
   if (!placed.ok())
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
   Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, secrets, record);
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   note_rendering(record, *rendering);
-  done = co_await submit(app, *loaded, std::move(*rendering));
-  if (!done.ok()) co_return Failure{done.error()};
+  CO_TRY(co_await submit(app, *loaded, std::move(*rendering)));
   co_return record;
 }
 

@@ -7,15 +7,15 @@
 #include <optional>
 #include <string>
 
+#include "app/registry/logins.h"
+#include "app/render/render.h"
+#include "app/stack_settings.h"
+#include "app/versions/versions.h"
 #include "aws/client.h"
 #include "base/file_system.h"
-#include "node/apps/deploy/render.h"
 #include "node/apps/deploy/shared_folders.h"
-#include "node/apps/registry/logins.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/apps/versions/stack_settings.h"
-#include "node/apps/versions/versions.h"
 #include "node/apps/volumes/rollout.h"
 #include "node/runtime/settings.h"
 #include "records/bucket_store.h"
@@ -61,9 +61,8 @@ class AppDeployment {
   // Both return a version; only load() checks it against its listing, and reads its logins.
   Task<Result<Loaded, DeploymentError>> read(std::string app, std::string version);
   Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
-  Status<DeploymentError> check_hosts(const std::string& app, const Composition& composition) const;
+  Task<Status<DeploymentError>> check_rollout(std::string app, const Loaded& loaded, const AppRecord& record);
   Task<Status<DeploymentError>> add_listing(std::string app, Loaded& loaded, AppRecord& record);
-  Task<Status<DeploymentError>> check_against_running(std::string app, std::string version, Composition next);
   // Sets the record's migrations, stage and wave.
   Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
                                                  const SecretVersions& secrets, AppRecord& record) const;
@@ -89,9 +88,7 @@ class AppDeployment {
   std::optional<bool> detaches_;  // whether `docker stack deploy` has the flag --detach
 };
 
-// Returns the variables that every Compose file may use without setting them in .env. `bucket` may be empty.
-Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,
-                             const std::string& bucket = "");
+// `listed` is null for an application that is not listed.
 Variables platform_variables(const Settings& settings, const ListedApp* listed);
 
 }  // namespace terrace::node

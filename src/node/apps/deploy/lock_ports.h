@@ -6,18 +6,17 @@
 #include <set>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
-#include "node/docker/docker_view.h"
+#include "app/composition.h"
+#include "docker/docker_view.h"
 
 namespace terrace::node {
 
 // Returns whether a Compose service with data can have a lock. `nodes` is the number of nodes that it may run on.
-bool can_lock(const nlohmann::json& service, uint64_t replicas, uint64_t nodes);
+bool can_lock(const AppService& service, uint64_t replicas, uint64_t nodes);
 
-// Returns a port for each service of `locked`, which has their volumes by name. `document` is their Compose file, and
-// `services` is Docker's list. A service keeps its port, because Docker restarts the tasks for a new one.
-std::map<std::string, int> lock_ports(const std::string& app, const nlohmann::json& document,
+// Returns a port for each service of `locked`, which has their volumes by name. `written` are the services of their
+// version, and `services` is Docker's list. A service keeps its port, because Docker restarts the tasks for a new one.
+std::map<std::string, int> lock_ports(const std::string& app, const AppServices& written,
                                       const std::map<std::string, std::set<std::string>>& locked,
                                       const std::vector<Service>& services);
 

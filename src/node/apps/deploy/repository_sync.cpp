@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
+#include "app/versions/versions.h"
 #include "node/apps/deploy/deployment.h"
-#include "node/apps/versions/repository.h"
-#include "node/apps/versions/versions.h"
+#include "node/apps/deploy/repository.h"
 
 namespace terrace::node {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "app/stack_settings.h"
 #include "base/file_system.h"
 #include "node/apps/state/desired_state.h"
-#include "node/apps/versions/stack_settings.h"
 #include "node/runtime/settings.h"
 
 namespace terrace::node {

@@ -5,11 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "app/render/listing.h"
 #include "aws/client.h"
 #include "base/file_system.h"
 #include "base/processes.h"
 #include "node/apps/deploy/deployment_error.h"
-#include "node/apps/versions/listing.h"
 #include "node/runtime/settings.h"
 
 namespace terrace::node {

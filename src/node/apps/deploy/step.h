@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/deploy/render.h"
+#include "app/render/render.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/tasks/tasks.h"
 #include "records/apps.h"

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/stack_settings.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "node/apps/versions/stack_settings.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {

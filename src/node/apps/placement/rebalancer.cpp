@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "docker/labels.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

@@ -9,8 +9,8 @@
 #include "aws/client.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "docker/docker_view.h"
 #include "node/apps/tasks/capacity.h"
-#include "node/docker/docker_view.h"
 #include "node/etcd/cluster_groups.h"
 
 namespace terrace::node {

@@ -2,8 +2,8 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "docker/labels.h"
 #include "node/apps/tasks/tasks.h"
-#include "node/docker/labels.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -29,8 +29,7 @@ std::set<std::string> linux_architectures(const nlohmann::json& distribution) {
 
 std::set<std::string> registries_of(const Composition& composition) {
   std::set<std::string> registries;
-  for (const nlohmann::json& service : object_at(composition.document, "services"))
-    registries.insert(registry_of(text_at(service, "image")));
+  for (const auto& [name, service] : read_services(composition)) registries.insert(registry_of(service.image));
   return registries;
 }
 
@@ -38,8 +37,8 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
                                 Log& log) {
   PinnedImages pinned = version.images.value_or(PinnedImages());
   std::map<std::string, std::vector<std::string>> users;  // services by image; they all get the same digest
-  for (const auto& [name, service] : object_at(composition.document, "services").items())
-    users[pinned.contains(name) ? pinned[name] : text_at(service, "image")].push_back(name);
+  for (const auto& [name, service] : read_services(composition))
+    users[pinned.contains(name) ? pinned[name] : service.image].push_back(name);
   version.architectures.emplace();
   version.registry_errors.clear();
   for (const auto& [image, services] : users) {

@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
-#include "node/apps/compat/compose.h"
-#include "node/apps/registry/logins.h"
-#include "node/docker/docker_view.h"
+#include "app/compat/compose.h"
+#include "app/registry/logins.h"
+#include "docker/docker_view.h"
 #include "node/swarm/docker_engine.h"
 #include "records/apps.h"
 

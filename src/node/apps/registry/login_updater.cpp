@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "app/registry/ecr_login.h"
 #include "base/age.h"
-#include "node/apps/registry/ecr_login.h"
+#include "docker/labels.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

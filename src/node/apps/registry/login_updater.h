@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "node/apps/registry/logins.h"
+#include "app/registry/logins.h"
+#include "app/stack_settings.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/report.h"
-#include "node/apps/versions/stack_settings.h"
 
 namespace terrace::node {
 

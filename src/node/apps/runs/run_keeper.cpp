@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "app/admission/confinement.h"
 #include "base/age.h"
-#include "node/apps/confinement/confinement.h"
 #include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/volumes/holds.h"

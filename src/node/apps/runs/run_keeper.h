@@ -5,10 +5,11 @@
 #include <optional>
 #include <string>
 
+#include "app/render/listing.h"
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/state/observed_state.h"
-#include "node/apps/versions/listing.h"
+#include "node/apps/state/stack_settings_cache.h"
 #include "records/bucket_store.h"
 #include "records/cached_record.h"
 #include "records/catalog.h"

@@ -1,8 +1,8 @@
 #include "node/apps/runs/run_services.h"
 
+#include "docker/labels.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

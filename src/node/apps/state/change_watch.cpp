@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/docker/labels.h"
-#include "node/docker/swarm_task.h"
+#include "docker/labels.h"
+#include "docker/swarm_task.h"
 #include "node/runtime/background_task.h"
 #include "records/catalog.h"
 

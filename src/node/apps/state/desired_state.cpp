@@ -1,8 +1,8 @@
 #include "node/apps/state/desired_state.h"
 
+#include "app/compat/compose.h"
+#include "app/parameters.h"
 #include "base/try.h"
-#include "node/apps/compat/compose.h"
-#include "node/apps/state/parameters.h"
 
 namespace terrace::node {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "docker/labels.h"
 #include "node/apps/tasks/task_causes.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

@@ -1,7 +1,7 @@
 #include "node/apps/state/record_store.h"
 
+#include "app/compat/compose.h"
 #include "base/try.h"
-#include "node/apps/compat/compose.h"
 
 namespace terrace::node {
 

@@ -5,8 +5,8 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/labels.h"
-#include "node/apps/tasks/placement.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
 
 namespace terrace::node {
 
@@ -57,14 +57,6 @@ std::vector<Imbalance> imbalances(const DockerView& docker, const VolumePolicy& 
     }
   }
   return found;
-}
-
-bool is_moving(const Service& service) {
-  return service.labels.contains(kMovingLabel);
-}
-
-uint64_t chosen_replicas(const Service& service) {
-  return is_moving(service) ? label_number(service.labels, kMovingLabel) : service.replicas;
 }
 
 Json begin_move(const Service& service) {

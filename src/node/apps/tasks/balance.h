@@ -21,10 +21,6 @@ struct Imbalance {
 // Returns an entry for each crowded service and empty node. It skips services with local volumes.
 std::vector<Imbalance> imbalances(const DockerView& docker, const VolumePolicy& policy = {});
 
-bool is_moving(const Service& service);
-// Returns the replicas of a replicated service, apart from a move.
-uint64_t chosen_replicas(const Service& service);
-
 // Return the spec that begins a move, and the one that ends it once that is due. `now` is wall time.
 nlohmann::json begin_move(const Service& service);
 std::optional<nlohmann::json> end_move(const Service& service, const std::vector<SwarmTask>& tasks, Duration now);

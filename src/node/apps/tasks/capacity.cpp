@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "node/apps/tasks/placement.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
 
 namespace terrace::node {
 

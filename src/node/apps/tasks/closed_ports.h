@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "docker/docker_view.h"
 #include "node/apps/tasks/worker_report.h"
-#include "node/docker/docker_view.h"
 
 namespace terrace::node {
 

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include <re2/re2.h>
-
-#include "aws/timestamp.h"
 #include "base/encoding.h"
 #include "base/text.h"
 
@@ -71,21 +68,6 @@ LogResponse log_lines(const std::string& bytes, const std::string& service,
   error = to_utf8(std::string(trim(error)));
   if (error.ends_with('.')) error.pop_back();
   return {std::move(lines), std::move(error)};
-}
-
-void select_lines(const LogRequest& request, std::vector<LogLine>* lines) {
-  const RE2 pattern(request.pattern, RE2::Quiet);
-  const Duration since = aws::parse_timestamp(request.since).value_or(Duration::min());
-  const Duration until = aws::parse_timestamp(request.until).value_or(Duration::max());
-  std::ranges::stable_sort(*lines, {}, &LogLine::time);
-  std::vector<LogLine> kept;
-  std::map<std::string, uint64_t> counts;
-  for (auto line = lines->rbegin(); line != lines->rend(); ++line) {
-    const Duration time = aws::parse_timestamp(line->time).value_or(since);
-    if (time < since || time >= until || !RE2::PartialMatch(line->text, pattern)) continue;
-    if (++counts[line->request ? "" : line->task] <= request.tail) kept.push_back(std::move(*line));
-  }
-  lines->assign(std::make_move_iterator(kept.rbegin()), std::make_move_iterator(kept.rend()));
 }
 
 void sort_and_truncate(std::vector<LogLine>* lines) {

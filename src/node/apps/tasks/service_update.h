@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "node/docker/service.h"
+#include "docker/service.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {

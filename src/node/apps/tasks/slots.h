@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "node/docker/docker_view.h"
+#include "docker/docker_view.h"
 
 namespace terrace::node {
 

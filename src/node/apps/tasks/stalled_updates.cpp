@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "docker/labels.h"
 #include "node/apps/tasks/service_update.h"
 #include "node/apps/tasks/slots.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

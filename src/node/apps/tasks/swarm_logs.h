@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "node/docker/swarm_node.h"
+#include "docker/swarm_node.h"
 #include "node/swarm/docker_engine.h"
 #include "records/logs.h"
 

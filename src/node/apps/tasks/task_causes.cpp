@@ -5,7 +5,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
-#include "node/docker/labels.h"
+#include "docker/labels.h"
 
 namespace terrace::node {
 

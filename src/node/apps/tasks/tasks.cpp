@@ -13,12 +13,12 @@
 #include "compose/cron.h"
 #include "compose/https_label.h"
 #include "compose/labels.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
 #include "node/apps/tasks/balance.h"
-#include "node/apps/tasks/placement.h"
 #include "node/apps/tasks/slots.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "node/docker/docker_view.h"
+#include "docker/docker_view.h"
 #include "records/apps_report.h"
 
 namespace terrace::node {

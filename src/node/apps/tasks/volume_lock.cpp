@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "node/apps/tasks/placement.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
 #include "node/apps/tasks/volumes.h"
-#include "node/docker/labels.h"
 
 namespace terrace::node {
 

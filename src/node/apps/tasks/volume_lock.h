@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "node/docker/service.h"
+#include "docker/service.h"
 
 namespace terrace::node {
 

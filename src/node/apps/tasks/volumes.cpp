@@ -2,42 +2,11 @@
 
 #include <algorithm>
 
-#include "base/json_fields.h"
-#include "base/text.h"
-#include "compose/stack.h"
-#include "node/apps/versions/changes.h"
-
 namespace terrace::node {
 
 namespace {
 
-using Json = nlohmann::json;
 using Names = std::set<std::string>;
-
-// Converts a mount of a Compose file to Docker's. Versions of older commands may have "SOURCE:TARGET:OPTIONS".
-Json docker_mount(const std::string& app, const Json& document, Json mount) {
-  if (mount.is_string()) {
-    const std::vector<std::string> parts = split(mount.get<std::string>(), ':');
-    const std::string source = parts.size() > 1 ? parts[0] : "";
-    mount = {{"type", source.starts_with('/') ? "bind" : "volume"},
-             {"source", source},
-             {"target", parts.empty() ? "" : parts[parts.size() > 1 ? 1 : 0]},
-             {"read_only", parts.size() > 2 && std::ranges::count(split(parts[2], ','), "ro") > 0}};
-  }
-  const std::string source = text_at(mount, "source");
-  Json converted{{"Type", text_at(mount, "type")},
-                 {"Source", source},
-                 {"Target", text_at(mount, "target")},
-                 {"ReadOnly", flag_at(mount, "read_only")}};
-  if (text_at(mount, "type") != "volume" || source.empty()) return converted;
-  const Json& definition = object_at(object_at(document, "volumes"), source.c_str());
-  if (compose::is_shared_volume(definition)) converted["Type"] = "shared";  // also before its listing is applied
-  converted["Source"] = docker_name(app, source, definition);
-  converted["VolumeOptions"] = {
-      {"Labels", object_at(definition, "labels")},
-      {"DriverConfig", {{"Name", text_at(definition, "driver")}, {"Options", object_at(definition, "driver_opts")}}}};
-  return converted;
-}
 
 }  // namespace
 
@@ -89,13 +58,6 @@ NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& do
     for (const std::string& name : task.spec.volumes) volumes[instance->second].insert(name);
   }
   return volumes;
-}
-
-TaskSpec mounts_in(const std::string& app, const Json& document, const Json& service) {
-  Json spec;
-  for (const Json& mount : list_at(service, "volumes"))
-    spec["ContainerSpec"]["Mounts"].push_back(docker_mount(app, document, mount));
-  return parse_task_spec(spec);
 }
 
 }  // namespace terrace::node

@@ -50,9 +50,6 @@ bool restarts_for_login(const Service& service, const std::vector<SwarmTask>& ta
 // Returns the volumes of each instance: those in the ledger, and those of all tasks that Docker remembers.
 NodeVolumes volumes_by_instance(const VolumeLedger& ledger, const DockerView& docker);
 
-// Returns the mounts of a service in a version's Compose document.
-TaskSpec mounts_in(const std::string& app, const nlohmann::json& document, const nlohmann::json& service);
-
 bool overlap(const std::set<std::string>& a, const std::set<std::string>& b);
 
 }  // namespace terrace::node

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "app/compat/compose.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "node/apps/compat/compose.h"
-#include "node/docker/fields.h"
-#include "node/docker/task_spec.h"
+#include "docker/fields.h"
+#include "docker/task_spec.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {

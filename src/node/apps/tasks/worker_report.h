@@ -8,7 +8,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "node/docker/volume.h"
+#include "docker/volume.h"
 #include "records/usage.h"
 
 namespace terrace::node {

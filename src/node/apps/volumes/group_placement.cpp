@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/copies.h"
 #include "base/try.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
+#include "docker/placement.h"
 #include "node/apps/volumes/known_data.h"
 
 namespace terrace::node {

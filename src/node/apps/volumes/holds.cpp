@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/copies.h"
 #include "base/try.h"
 #include "compose/files.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
+#include "docker/placement.h"
 
 namespace terrace::node {
 

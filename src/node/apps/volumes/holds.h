@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "app/volumes/users.h"
 #include "base/result.h"
-#include "node/apps/volumes/users.h"
 #include "node/apps/volumes/volume_view.h"
 
 namespace terrace::node {

@@ -4,7 +4,7 @@
 #include <map>
 #include <tuple>
 
-#include "node/apps/volumes/copies.h"
+#include "app/volumes/copies.h"
 
 namespace terrace::node {
 

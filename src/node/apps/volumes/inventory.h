@@ -11,8 +11,8 @@
 
 #include "base/file_system.h"
 #include "base/random.h"
+#include "docker/volume.h"
 #include "node/apps/tasks/worker_report.h"
-#include "node/docker/volume.h"
 
 namespace terrace::node {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "app/volumes/copies.h"
 #include "base/file_system.h"
-#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 

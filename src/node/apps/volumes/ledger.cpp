@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "app/volumes/copies.h"
 #include "base/age.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/known_data.h"
 

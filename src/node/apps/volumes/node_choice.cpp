@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/copies.h"
+#include "docker/placement.h"
 #include "node/apps/tasks/capacity.h"
-#include "node/apps/tasks/placement.h"
-#include "node/apps/volumes/copies.h"
 
 namespace terrace::node {
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
+#include "app/volumes/users.h"
 #include "base/result.h"
-#include "node/apps/volumes/users.h"
 #include "node/apps/volumes/volume_view.h"
 
 namespace terrace::node {

@@ -6,9 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "base/json_fields.h"
 #include "base/shell.h"
-#include "node/apps/versions/changes.h"
 #include "node/apps/volumes/known_data.h"
 
 namespace terrace::node {
@@ -56,9 +54,9 @@ RolloutRefusal missing_data_refusal(const std::string& app, const Obstacle& miss
 
 }  // namespace
 
-PlacementRequest placement_request(const std::string& app, const nlohmann::json& document, const DesiredApp& desired,
+PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
                                    const AppRecord& record) {
-  PlacementRequest request{app, users_in(document, app, record.target.scales)};
+  PlacementRequest request{app, users_in(composition, app, record.target.scales)};
   if (record.phase != AppPhase::kDeploying) return request;
   // The consent ends with its rollout. A new swarm deploys the same request again.
   if (desired.empty_volumes && desired.empty_volumes->request == record.request && record.is_requested)
@@ -66,8 +64,8 @@ PlacementRequest placement_request(const std::string& app, const nlohmann::json&
   // A restore first deploys an application without tasks, and then brings its volumes.
   const bool awaits_restore = desired.job == record.request && !desired.migrates;
   request.is_change = record.is_requested && !awaits_restore;
-  for (const auto& [key, definition] : object_at(document, "volumes").items()) {
-    if (flag_at(definition, "external")) request.external.insert(docker_name(app, key, definition));
+  for (const auto& [key, volume] : read_volumes(app, composition)) {
+    if (volume.is_external) request.external.insert(volume.name);
   }
   return request;
 }

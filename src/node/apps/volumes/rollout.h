@@ -22,8 +22,8 @@ struct RolloutRefusal {
   std::set<std::string> missing_volumes = {};
 };
 
-// Returns the request for the rollout of `record`, whose version has this Compose document.
-PlacementRequest placement_request(const std::string& app, const nlohmann::json& document, const DesiredApp& desired,
+// Returns the request for the rollout of `record`, whose version is `composition`.
+PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
                                    const AppRecord& record);
 
 // An obstacle stops only a change of its own group. Otherwise the group's tasks wait, and the rest is deployed.

@@ -7,13 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "app/volumes/copies.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/tasks/worker_report.h"
 #include "records/backups.h"
 
 namespace terrace::node {
-
-using AppBackups = std::map<std::string, std::vector<AppBackup>>;  // by application, the oldest first
 
 struct VolumeView {
   int64_t now;  // seconds since 1970

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "app/volumes/copies.h"
 #include "compose/labels.h"
-#include "node/apps/volumes/copies.h"
 #include "node/apps/volumes/rollout.h"
 
 namespace terrace::node {

@@ -1,0 +1,58 @@
+#include "app/backups/restore_scope.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace terrace::inline app {
+
+std::set<std::string> parts_of(const AppBackup& backup) {
+  std::set<std::string> parts = backup.volumes();
+  if (backup.database) parts.insert(kDatabasePart);
+  return parts;
+}
+
+const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted) {
+  const auto rank = [&](const AppBackup& backup) {
+    // A volume is also missing if only one of its copies is.
+    const auto is_wanted = [&](const std::string& part) { return wanted.contains(part); };
+    const auto gaps = wanted.empty() ? std::ssize(backup.missing) : std::ranges::count_if(backup.missing, is_wanted);
+    return std::tuple(std::ranges::count_if(parts_of(backup), is_wanted), -gaps, backup.time);
+  };
+  const AppBackup* best = nullptr;
+  for (const AppBackup& backup : backups) {
+    if (backup.kind != BackupKind::kBeforeRestore && (best == nullptr || rank(*best) <= rank(backup))) best = &backup;
+  }
+  return best;
+}
+
+void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& present) {
+  const RestoreScope& scope = request.scope;
+  if (scope.is_whole()) return;
+  AppBackup& source = request.source.value();
+  std::vector<RestoredCopy>& copies = request.copies.value();
+  if (!scope.only.contains(kDatabasePart)) source.database.reset();
+  std::erase_if(copies, [&](const RestoredCopy& copy) {
+    const auto is_alive = [&](const VolumeReport& each) {
+      return each.app == request.app && each.name == copy.name && each.id == copy.id && !each.is_lost;
+    };
+    return scope.is_for_lost ? std::ranges::any_of(present, is_alive) : !scope.only.contains(copy.source);
+  });
+  // During a roll, an older agent may take the request. It restores all that the source has.
+  for (BackupPart& part : source.parts) {
+    const uint64_t share = part.bytes / std::max<size_t>(part.volumes.size(), 1);
+    std::erase_if(part.volumes, [&](const std::string& volume) {
+      return std::ranges::none_of(
+          copies, [&](const RestoredCopy& copy) { return copy.source == volume && copy.snapshot == part.snapshot; });
+    });
+    part.bytes = share * part.volumes.size();
+  }
+  std::erase_if(source.parts, [](const BackupPart& part) { return part.volumes.empty(); });
+}
+
+std::string scope_options(const RestoreScope& scope) {
+  std::string options = scope.is_for_lost ? " -lost" : "";
+  for (const std::string& part : scope.only) options += part == kDatabasePart ? " -database" : " -volume=" + part;
+  return options;
+}
+
+}  // namespace terrace::inline app

@@ -1,0 +1,26 @@
+// Chooses the backup for a restore, and narrows the restore to a part of it. These are pure functions.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "records/data_jobs.h"
+
+namespace terrace::inline app {
+
+// Returns the names of the backup's volumes, and kDatabasePart if it has a dump.
+std::set<std::string> parts_of(const AppBackup& backup);
+
+// Returns the newest backup with the most of the `wanted` parts. If none are named, a whole backup goes before a
+// partial one. Never returns one that a restore has taken, so that a repeated command does not undo the first. May
+// return null.
+const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted);
+
+// Takes what is outside of the request's scope out of its source and its copies. `present` are the cluster's volumes.
+void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& present);
+
+// Returns the options of `terrace apps restore` for a scope, each after a space.
+std::string scope_options(const RestoreScope& scope);
+
+}  // namespace terrace::inline app

@@ -1,0 +1,20 @@
+// Chooses the lines of a log that a request asks for.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "records/logs.h"
+
+namespace terrace::inline app {
+
+inline constexpr uint64_t kMaxLogLines = 10000;  // of one task
+
+// Returns whether the request's last lines may lie before the task's last ones.
+inline bool is_search(const LogRequest& request) {
+  return !request.until.empty() || !request.pattern.empty();
+}
+// Keeps the lines that have the request's times and pattern, and of those the last `request.tail` of each task.
+void select_lines(const LogRequest& request, std::vector<LogLine>* lines);
+
+}  // namespace terrace::inline app

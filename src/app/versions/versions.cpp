@@ -1,0 +1,64 @@
+#include "app/versions/versions.h"
+
+#include "base/json_fields.h"
+#include "base/try.h"
+
+namespace terrace::inline app {
+
+namespace {
+
+constexpr int kMaxVersionWrites = 5;
+
+bool contradicts(const AppVersion& stored, const AppVersion& next) {
+  return stored.secrets != next.secrets || (stored.images && next.images && stored.images != next.images);
+}
+
+std::string complete_name(const AppVersion& version) {
+  const nlohmann::json parts{version_of(version.files), version.secrets, version.images.value_or(PinnedImages())};
+  return short_hash(json_text(parts));
+}
+
+}  // namespace
+
+Task<Result<std::optional<StoredVersion>>> read_version(DurableStore& store, std::string app, std::string name) {
+  Result<Stored<AppVersion>> stored = co_await kAppVersion.of(app).of(name).read(store, IfDamaged::kNoValue);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!stored->value) co_return std::optional<StoredVersion>();
+  co_return std::optional(StoredVersion{std::move(*stored->value), std::move(stored->object)});
+}
+
+Task<Result<std::string>> add_version(DurableStore& store, std::string app, std::string name, AppVersion version) {
+  const std::string fallback = complete_name(version);
+  for (int i = 0; i < kMaxVersionWrites; ++i) {
+    const auto record = kAppVersion.of(app).of(name);
+    const Result<Stored<AppVersion>> before = co_await record.read(store, IfDamaged::kNoValue);
+    if (!before.ok()) co_return Failure{before.error()};
+    const std::optional<AppVersion>& stored = before->value;
+    if (stored && contradicts(*stored, version) && name != fallback) {
+      name = fallback;
+      continue;
+    }
+    if (stored && stored->images && !version.images) co_return name;
+    const bool was_deployed = stored && (stored->has_run.has_value() || stored->images.has_value());
+    version.has_run = was_deployed ? stored->has_run : false;
+    const Status<> written = co_await record.update(store, before->object, version);
+    if (written.ok()) co_return name;
+    if (written.error().code != Error::kConflict) co_return Failure{written.error()};
+  }
+  co_return fail_with(Error::kConflict, "concurrent writes keep conflicting on version " + name);
+}
+
+Task<Status<>> mark_as_run(DurableStore& store, std::string app, std::string name) {
+  Result<std::optional<StoredVersion>> stored = co_await read_version(store, app, name);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!*stored || (*stored)->version.has_run == true) co_return Status<>();
+  (*stored)->version.has_run = true;
+  co_return co_await complete_version(store, app, name, std::move(**stored));
+}
+
+Task<Status<>> complete_version(DurableStore& store, const std::string& app, const std::string& name,
+                                StoredVersion stored) {
+  return kAppVersion.of(app).of(name).update(store, stored.object, std::move(stored.version));
+}
+
+}  // namespace terrace::inline app

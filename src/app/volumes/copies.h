@@ -1,0 +1,64 @@
+// Queries and small changes of the ledger's copies. Pointers are valid until a copy is added or removed.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "app/volumes/users.h"
+#include "records/backups.h"
+#include "records/volumes.h"
+
+namespace terrace::inline app {
+
+// Returns the application's copies of a volume in the order of their numbers, also the lost ones.
+std::vector<const VolumeCopy*> copies_of(const VolumeLedger& ledger, const std::string& app, const std::string& name);
+
+// Returns the application's copy on an instance, or null.
+auto* own_copy(auto& ledger, const std::string& app, const std::string& name, const std::string& instance) {
+  const auto found = std::ranges::find_if(ledger.copies, [&](const VolumeCopy& copy) {
+    return copy.name == name && copy.instance == instance && copy.belongs_to(app);
+  });
+  return found == ledger.copies.end() ? nullptr : &*found;
+}
+
+// Returns any entry for a volume on an instance, or null. There are several only if applications share the volume.
+auto* copy_on(auto& ledger, const std::string& name, const std::string& instance) {
+  const auto found = std::ranges::find_if(
+      ledger.copies, [&](const VolumeCopy& copy) { return copy.name == name && copy.instance == instance; });
+  return found == ledger.copies.end() ? nullptr : &*found;
+}
+
+// Returns the instances on which all volumes of a user are placed for it. That of the first copies comes first.
+std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& ledger);
+
+std::set<std::string> services_of(const VolumeCopy& copy);
+// Returns whether no copy of a volume has all of its services. Only older agents have placed services so.
+bool is_split(const std::vector<std::set<std::string>>& services_by_copy);
+bool is_split(const VolumeLedger& ledger, const std::string& app, const std::string& name);
+
+// Returns an ID for a copy. Without `born`, it is the one that a copy or a backup of an older agent gets.
+std::string copy_id(const std::string& name, const std::string& instance, int64_t born = 0);
+
+using AppBackups = std::map<std::string, std::vector<AppBackup>>;  // by application, the oldest first
+
+struct BackedUpCopy : SavedCopy {
+  const BackupPart* part = nullptr;
+};
+// Returns the copies of a volume in a backup, in the order of their numbers.
+std::vector<BackedUpCopy> copies_in(const AppBackup& backup, const std::string& name);
+
+// Adds a copy. It replaces the entries for that volume on its instance, except those of other applications.
+VolumeCopy& put_copy(VolumeLedger& ledger, VolumeCopy copy);
+// Returns the application's copy on an instance, and adds it if the ledger lacks it.
+VolumeCopy& adopt_copy(VolumeLedger& ledger, const std::string& app, const std::string& name,
+                       const std::string& instance);
+void make_obsolete(VolumeCopy& copy, int64_t now);
+// Takes a copy from its application, and lets its services ask for another node. The caller removes or marks it.
+void unplace(VolumeLedger& ledger, const VolumeCopy& copy);
+// Numbers the copies of a volume from 1. Those with more services come first.
+void renumber(VolumeLedger& ledger, const std::string& app, const std::string& name);
+
+}  // namespace terrace::inline app

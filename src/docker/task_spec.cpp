@@ -1,0 +1,89 @@
+#include "docker/task_spec.h"
+
+#include <algorithm>
+#include <array>
+
+#include "compose/labels.h"
+#include "docker/fields.h"
+
+namespace terrace::inline docker {
+
+namespace {
+
+using Json = nlohmann::json;
+
+bool is_local_volume(const Mount& mount) {
+  if (label_text(mount.labels, compose::kDisposableLabel) == "true") return false;
+  const Json& driver = object_at(mount.volume_options, "DriverConfig");
+  const std::string name = text_at(driver, "Name");
+  const std::string type = text_at(object_at(driver, "Options"), "type");
+  const bool is_elsewhere = type == "nfs" || type == "nfs4" || type == "efs" || type == "cifs" || type == "tmpfs";
+  // A plugin may keep its data on the node, too.
+  return !(name.empty() || name == "local") || !is_elsewhere;
+}
+
+// Sockets, devices and the kernel's files are not kept on a disk.
+bool is_on_disk(const std::string& path) {
+  return std::ranges::none_of(std::array{"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"},
+                              [&](const char* folder) { return (path + "/").starts_with(folder); });
+}
+
+Mount parse_mount(const Json& object) {
+  Mount mount;
+  const std::string type = text_at(object, "Type");
+  if (!type.empty() && type != "bind") mount.type = type == "volume" ? Mount::kVolume : Mount::kOther;
+  mount.source = text_at(object, "Source");
+  mount.target = text_at(object, "Target");
+  mount.is_read_only = flag_at(object, "ReadOnly");
+  mount.volume_options = object_at(object, "VolumeOptions");
+  mount.labels = string_map_at(mount.volume_options, "Labels");
+  if (mount.type == Mount::kBind) mount.holds_data = !mount.is_read_only && is_on_disk(mount.source);
+  if (mount.type == Mount::kVolume) mount.holds_data = is_local_volume(mount);
+  return mount;
+}
+
+void read_container_spec(const Json& container, TaskSpec& spec) {
+  spec.has_container = !container.empty();
+  spec.image = text_at(container, "Image");
+  spec.labels = string_map_at(container, "Labels");
+  spec.mounts = parse_each(list_at(container, "Mounts"), parse_mount);
+  for (Mount& mount : spec.mounts) {
+    if (spec.labels.contains(kDataRunLabel)) mount.holds_data = false;
+    if (mount.holds_data)
+      spec.volumes.insert((mount.source.empty() ? mount.target : mount.source).substr(0, kMaxVolumeNameBytes));
+  }
+  spec.command = strings_at(container, "Command");
+  spec.arguments = strings_at(container, "Args");
+  spec.environment = strings_at(container, "Env");
+  for (const Json& each : list_at(container, "Secrets")) spec.secrets.insert(text_at(each, "SecretName"));
+  for (const Json& each : list_at(container, "Configs")) spec.configs.insert(text_at(each, "ConfigName"));
+  const Json& check = list_at(object_at(container, "Healthcheck"), "Test");
+  spec.has_health_check = !check.empty() && check[0] != "NONE";
+}
+
+}  // namespace
+
+Resources parse_resources(const Json& resources) {
+  return {static_cast<int64_t>(number_at(resources, "NanoCPUs")),
+          static_cast<int64_t>(number_at(resources, "MemoryBytes"))};
+}
+
+TaskSpec parse_task_spec(const Json& object) {
+  TaskSpec spec;
+  read_container_spec(object_at(object, "ContainerSpec"), spec);
+  const Json& placement = object_at(object, "Placement");
+  spec.constraints = strings_at(placement, "Constraints");
+  spec.max_replicas = number_at(placement, "MaxReplicas");
+  const Json& resources = object_at(object, "Resources");
+  spec.reserved = parse_resources(object_at(resources, "Reservations"));
+  spec.memory_limit = number_at(object_at(resources, "Limits"), "MemoryBytes");
+  for (const Json& each : list_at(object, "Networks")) spec.networks.insert(text_at(each, "Target"));
+  const Json& policy = object_at(object, "RestartPolicy");
+  const std::string condition = text_at(policy, "Condition");
+  if (condition == "none") spec.restart = RestartCondition::kNone;
+  if (condition == "on-failure") spec.restart = RestartCondition::kOnFailure;
+  spec.max_attempts = number_at(policy, "MaxAttempts");
+  return spec;
+}
+
+}  // namespace terrace::inline docker

@@ -1,0 +1,66 @@
+// Tests that each fact brings its rule, and that a rule without its fact refuses nothing.
+#include "app/admission/admission.h"
+
+#include <tuple>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "app/compat/compose.h"
+
+namespace terrace::admission_test {
+
+Composition version(const std::string& web, const std::string& rest = "") {
+  return read_composition("shop", {{"compose.yaml", "services: {web: {image: a, " + web + "}}\n" + rest}}, {}).value();
+}
+
+struct Known {
+  ListedApps applications = {{"shop", {"role", "registry/harbor/shop", "logs", ""}}};
+  HttpsSettings https{"example.com"};
+  Scales scales = {{"web", 2}};
+  AppsReport old_report{"2026-01-01T00:00:00Z", {}, {}};
+  AppsReport report = old_report;
+
+  Known() {
+    AppReport& blog = report.applications.emplace_back();
+    blog.name = "blog";
+    blog.state = AppState::kRunning;
+    blog.services.emplace_back().ports = {"8080 -> 80/tcp"};
+    report.data.emplace().volumes = {
+        {.name = "db", .app = "blog", .instance = "i-1", .is_used = true, .services = {"web"}}};
+  }
+};
+
+TEST(Admission, EachRuleNeedsItsFact) {
+  const Known known;
+  const std::string label = "deploy: {labels: {terrace.https: 'a.example.org:80'}}";
+  const std::vector<std::tuple<Composition, AdmissionFacts, std::string>> cases = {
+      {version("deploy: {mode: global}"), {.scales = &known.scales}, "can't be scaled"},
+      {version("volumes: ['/srv:/srv']"), {.applications = &known.applications}, "bind mount"},
+      {version(label), {.report = &known.old_report}, "too old"},
+      {version("ports: ['8080:80']"), {.report = &known.report}, "8080/tcp"},
+      {version("ports: ['8000-8100:8000-8100/TCP']"), {.report = &known.report}, "8080/tcp"},
+      {version("ports: [{published: 8080, target: 80}]"), {.report = &known.report}, "8080/tcp"},
+      {version(label), {.host_owners = {{"a.example.org", "blog"}}}, "a.example.org"},
+      {version(label), {.https = &known.https}, "a.example.org"},
+      {version("volumes: ['db:/db']", "volumes: {db: {name: db}}"), {.report = &known.report}, "share db"},
+      {version("deploy: {mode: global}"), {.running = {version("tty: true")}}, "can't be changed"},
+      {version("tty: true"), {.architectures = {{"web", {"arm64"}}}, .nodes = {{.architecture = "x86_64"}}}, "image"}};
+  for (const auto& [composition, facts, words] : cases) {
+    SCOPED_TRACE(composition.document);
+    EXPECT_TRUE(admit("shop", composition, {}).ok());
+    const Status<AppProblem> admitted = admit("shop", composition, facts);
+    ASSERT_FALSE(admitted.ok());
+    EXPECT_THAT(admitted.error().summary, testing::HasSubstr(words));
+  }
+}
+
+TEST(Admission, AnotherApplicationTakesOnlyItsOwnPort) {
+  const Known known;
+  for (const char* port :
+       {"'8080:80/udp'", "'8081:80'", "'8080'", "'7000-8079:7000-8079'", "{published: 8080, target: 80, mode: host}"})
+    EXPECT_TRUE(admit("shop", version(std::string("ports: [") + port + "]"), {.report = &known.report}).ok()) << port;
+  EXPECT_TRUE(admit("blog", version("ports: ['8080:80']"), {.report = &known.report}).ok());
+}
+
+}  // namespace terrace::admission_test
