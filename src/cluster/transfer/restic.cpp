@@ -159,7 +159,7 @@ Status<> Restic::create_if_missing() const {
 Result<BackupPart> Restic::save(const std::vector<std::string>& arguments, const std::string& folder,
                                 const Source& source) const {
   // With --force it trusts no time of a file. It still uploads only what the repository lacks.
-  std::vector<std::string> all = {"backup", "--force", "--host=import", fmt::format("--tag={}", node::kDraftTag)};
+  std::vector<std::string> all = {"backup", "--force", "--host=import", fmt::format("--tag={}", app::kDraftTag)};
   all.insert(all.end(), arguments.begin(), arguments.end());
   const nlohmann::json summary = nlohmann::json::parse(TRY(run("Uploading", all, folder, source)), nullptr, false);
   if (!summary.is_object() || text_at(summary, "snapshot_id").empty())

@@ -8,13 +8,11 @@
 #include <map>
 #include <string>
 
+#include "app/backups/restic.h"
 #include "node/apps/data/data_view.h"
 #include "records/runs.h"
 
 namespace terrace::node {
-
-// The tag of the snapshots that only serve to make the next one quick.
-inline constexpr const char* kDraftTag = "draft";
 
 // What a step has found out.
 struct StepResult {

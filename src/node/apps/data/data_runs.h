@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "app/backups/restic.h"
 #include "node/apps/data/data_jobs.h"
 #include "records/logs.h"
 
