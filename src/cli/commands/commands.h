@@ -77,8 +77,6 @@ int database_command(Context& context, const Arguments& arguments);
 int rds_passwords_command(Context& context, const Arguments& arguments);
 int etcd_command(Context& context, const Arguments& arguments);
 int roll_command(Context& context, const Arguments& arguments);
-// Rolls a role whose roll was approved with a plan. Asks only if that deletes volumes.
-int roll_after_apply(Context& context, const std::string& role, bool auto_approve, bool allow_data_loss);
 int selftest_command(Context& context, const Arguments& arguments);
 int session_command(Context& context, const Arguments& arguments);
 int show_command(Context& context, const Arguments& arguments);

@@ -103,7 +103,7 @@ int import_command(Context& context, const Arguments& arguments) {
   flags.text("config", &folder, "DIR", "The directory with the configuration. Defaults to the working directory.");
   flags.boolean("ignore-remote-version", &ignored, "");
   flags.boolean("only", &run.only, "In a cluster directory: leave out the stacks that the named ones depend on.");
-  flags.boolean("auto-approve", &ignored, "");
+  run.consent.add_auto_approve(flags, "");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (is_cluster_directory(context.files) && folder.empty() && run.state.empty())

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cli/commands/state_commands.h"
 #include "cli/commands/state_edit.h"
+#include "cluster/consent.h"
 #include "plan/plan_run.h"
 
 namespace terrace::cli {
@@ -42,11 +43,11 @@ int invalid(Context& context, const char* which, const std::string& text) {
 
 int state_replace_provider(Context& context, const Arguments& arguments) {
   StateEditFlags flags_of_state;
-  bool auto_approve = false;
+  cluster::Consent consent;
   Flags flags("state replace-provider [options] FROM TO",
               "Replaces the provider of objects in the state. For example: terrace state replace-provider "
               "registry.opentofu.org/hashicorp/aws hashicorp/aws");
-  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   flags_of_state.add_to(flags);
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
@@ -73,7 +74,7 @@ int state_replace_provider(Context& context, const Arguments& arguments) {
       fmt::format("terrace will perform the following actions:\n\n  ~ Updating provider:\n    - {}\n    + "
                   "{}\n\nChanging {} resources:\n\n{}",
                   *from, *to, count, listed));
-  if (!auto_approve &&
+  if (!consent.auto_approve &&
       !approve(context, "Do you want to make these changes?", "  Only 'yes' will be accepted to continue.")) {
     context.print("Cancelled replacing providers.\n");
     return 0;

@@ -101,7 +101,7 @@ class RootRun {
   }
 
   int apply() {
-    if (!flags_.auto_approve && (flags_.json || !flags_.input)) return refuse_to_ask();
+    if (!flags_.consent.auto_approve && (flags_.json || !flags_.input)) return refuse_to_ask();
     if (!guard_.cluster_is_free()) return 1;
     Signals signals(context_);
     start();
@@ -136,7 +136,7 @@ class RootRun {
     good = good && !diagnostics.has_errors();
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
-    flags_.auto_approve = true;  // a saved plan is applied without a question
+    flags_.consent.auto_approve = true;  // a saved plan is applied without a question
     return finish_apply(good, signals);
   }
 
@@ -207,7 +207,7 @@ class RootRun {
     }
     // An apply that asks nobody runs the checks once more, and says then what came of them.
     const bool wrong = diagnostics.has_errors();
-    const bool again = flags_.auto_approve && !wrong;
+    const bool again = flags_.consent.auto_approve && !wrong;
     view_->diagnostics(again ? without_checks(diagnostics, operation_->run().plan()) : diagnostics);
     return (flags_.html.empty() || write_page(plan, diagnostics)) && !wrong;
   }
@@ -256,7 +256,7 @@ class RootRun {
 
   bool approve_and_apply(Signals& signals) {
     if (!passes([&](auto& plan, auto& said) { return guard_.review(plan, flags_, said); })) return false;
-    if (plan::applyable(operation_->run().plan()) && !flags_.auto_approve && !approved()) return false;
+    if (plan::applyable(operation_->run().plan()) && !flags_.consent.auto_approve && !approved()) return false;
     return passes([&](auto& plan, auto& said) { return guard_.approve(plan, flags_, said); }) && carry_out(signals);
   }
 
@@ -350,7 +350,7 @@ int destroy_command(Context& context, const Arguments& arguments) {
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
-  run.destroy = run.is_destroy = true;
+  run.set_destroy_command();
   if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
   if (!rest.empty()) return too_many_arguments(context, "destroy");
   return RootRun(context, run).apply();
@@ -366,7 +366,7 @@ int refresh_command(Context& context, const Arguments& arguments) {
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   if (!run.open_json_file(context)) return 1;
   run.refresh_only = true;
-  run.auto_approve = true;
+  run.consent.auto_approve = true;
   if (is_cluster_directory(context.files)) return apply_stacks(context, run, rest);
   if (!rest.empty()) return too_many_arguments(context, "refresh");
   if (!has_configuration(context)) return no_configuration(context);

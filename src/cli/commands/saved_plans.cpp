@@ -113,8 +113,7 @@ RunFlags planned_flags(const RunFlags& given, const ClusterPlan& saved) {
     if (is_ephemeral(saved, cluster::variable_of(option))) flags.variables.push_back(option);
   }
   flags.saved = &saved;
-  flags.auto_approve = true;
-  flags.allow_data_loss = given.allow_data_loss;
+  flags.consent = {.auto_approve = true, .allow_data_loss = given.consent.allow_data_loss};
   flags.lock = given.lock;
   flags.lock_timeout = given.lock_timeout;
   flags.parallelism = given.parallelism;

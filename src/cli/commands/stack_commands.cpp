@@ -159,7 +159,7 @@ int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flag
   int code = apply_all(context, access, flags, names, listing, applied);
   if (!flags.roll) return code;
   for (const std::string& role : applied.roles_to_roll) {
-    if (code == 0) code = roll_after_apply(context, role, flags.auto_approve, flags.allow_data_loss);
+    if (code == 0) code = roll_after_apply(context, role, flags.consent);
   }
   return code;
 }

@@ -17,6 +17,8 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing = Listing::kFull);
 // Destroys the named stacks, after the stacks that depend on them. With `force`, also destroys protected objects.
 int take_down_stacks(Context& context, RunFlags flags, const Arguments& names, Listing listing, bool force);
+// Rolls a role whose roll was approved with a plan. Asks only if that deletes volumes.
+int roll_after_apply(Context& context, const std::string& role, cluster::Consent consent);
 // Rebuilds lost states from the objects that exist in AWS.
 int import_stacks(Context& context, const RunFlags& flags, const Arguments& names);
 int output_stacks(Context& context, bool json, const Arguments& names);

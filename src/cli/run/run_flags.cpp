@@ -59,15 +59,16 @@ void RunFlags::add_to(Flags& flags, bool planning, bool applying) {
     flags.boolean("destroy", &destroy, "Destroy all objects in the state.");
   }
   if (applying) {
-    flags.boolean("auto-approve", &auto_approve, "Don't ask for approval before making changes.");
+    consent.add_auto_approve(flags, "Don't ask for approval before making changes.");
     add_state_files_to(flags);
   }
 }
 
 void RunFlags::add_data_loss_to(Flags& flags) {
-  flags.boolean("allow-data-loss", &allow_data_loss,
-                "In a cluster with protect_data, let -auto-approve or a saved plan delete data, such as a bucket, a "
-                "database, the file system, etcd's group, or nodes with volumes.");
+  consent.add_allow_data_loss(
+      flags,
+      "In a cluster with protect_data, let -auto-approve or a saved plan delete data, such as a bucket, a "
+      "database, the file system, etcd's group, or nodes with volumes.");
 }
 
 Diagnostics RunFlags::check(Context& context) {

@@ -8,6 +8,7 @@
 #include "apply/operation.h"
 #include "cli/context.h"
 #include "cli/flags.h"
+#include "cluster/consent.h"
 #include "cluster/run/plan_flags.h"
 
 namespace terrace::cluster {
@@ -27,15 +28,14 @@ struct RunFlags : cluster::PlanFlags {
   bool json = false;
   std::string json_into;
   bool compact_warnings = false;
-  bool auto_approve = false;
-  bool allow_data_loss = false;
+  cluster::Consent consent;
   bool detailed_exitcode = false;
   bool roll = false;                   // after the apply, replace the nodes that are out of date
   const ClusterPlan* saved = nullptr;  // of `apply FILE`: the run may do this and nothing else
   std::string out;
   std::string html;         // the file of -html
   std::string generated;    // the file of -generate-config-out
-  bool is_destroy = false;  // the command is `destroy` or `down`, whose name says that it deletes data
+  bool is_destroy = false;  // the command is `destroy` or `down`
   // These four are for `up`, which does more in a directory whose values choose the stacks.
   bool is_up = false;
   bool creates_key = false;  // also in another directory
@@ -46,7 +46,8 @@ struct RunFlags : cluster::PlanFlags {
   std::string state_out;
   std::string backup;
 
-  bool allows_data_loss() const { return allow_data_loss || is_destroy; }
+  // For `destroy` and `down`, whose names say that they delete data.
+  void set_destroy_command() { destroy = is_destroy = consent.allow_data_loss = true; }
 
   void add_to(Flags& flags, bool planning, bool applying);
   void add_variables_to(Flags& flags);    // only -var and -var-file

@@ -51,20 +51,6 @@ std::string vanished_text(const std::vector<DataLoss>& vanished) {
   return text;
 }
 
-// A group that timed out in its first apply is tainted. It holds data only once it has nodes.
-Status<> review_tainted_etcd(Directory& directory, Losses& losses) {
-  const auto tainted =
-      std::ranges::find_if(losses.objects, [](const DataLoss& loss) { return loss.is_etcd_group && loss.is_tainted; });
-  if (tainted == losses.objects.end()) return {};
-  const std::vector<Group> groups = TRY(directory.groups("etcd"));
-  if (std::ranges::any_of(groups, [&](const Group& one) { return one.name == tainted->name && !one.nodes.empty(); }))
-    return refuse("etcd's autoscaling group is tainted, and has running nodes",
-                  fmt::format("Nothing was changed.\n\n{}\nTo replace it anyway, add -allow-data-loss.",
-                              keeping_advice({*tainted})));
-  losses.objects.erase(tainted);
-  return {};
-}
-
 // Returns nullopt if no node of the group has a volume, so that AWS may choose.
 Result<std::optional<SmallerGroup>> choose_leaving_nodes(const Cluster& cluster, const Group& group, int64_t size) {
   NodeVolumes fixed = TRY(volumes_on(cluster, group.nodes));
@@ -156,20 +142,24 @@ Diagnostics loss_warnings(const Losses& losses, bool destroys) {
 }
 
 Status<> require_consent(const Values& values, const Losses& losses, Consent consent, std::string_view subject) {
-  if (!losses.deletes_data() || !consent.auto_approve || consent.allow_data_loss || !values.flag("protect_data"))
-    return {};
-  return refuse(fmt::format("This {} deletes data, which needs -allow-data-loss", subject),
-                fmt::format("{}\nThe cluster {} has protect_data = true. Nothing was changed.\n{}\nTo delete the data, "
-                            "run the command again with -allow-data-loss.",
-                            loss_list(losses), values.name, keeping_advice(losses.objects)));
+  if (!losses.deletes_data()) return {};
+  return consent.allow(values, {fmt::format("This {} deletes data, which needs -allow-data-loss", subject),
+                                loss_list(losses), keeping_advice(losses.objects)});
 }
 
-Result<Losses> review_losses(Directory& directory, const Effects& effects, Consent consent) {
-  Losses losses = TRY(find_losses(directory, effects));
-  Losses real = losses;
-  if (consent.auto_approve && !consent.allow_data_loss) TRY(review_tainted_etcd(directory, real));
-  TRY(require_consent(directory.values(), real, consent, "plan"));
-  return losses;
+Status<> require_consent_to_plans(Directory& directory, Losses losses, Consent consent) {
+  // A group that timed out in its first apply is tainted. It holds data only once it has nodes.
+  const auto tainted =
+      std::ranges::find_if(losses.objects, [](const DataLoss& loss) { return loss.is_etcd_group && loss.is_tainted; });
+  if (tainted != losses.objects.end()) {
+    const std::vector<Group> groups = TRY(directory.groups("etcd"));
+    if (std::ranges::any_of(groups, [&](const Group& one) { return one.name == tainted->name && !one.nodes.empty(); }))
+      TRY(consent.allow(directory.values(), {.summary = "etcd's autoscaling group is tainted, and has running nodes",
+                                             .advice = keeping_advice({*tainted}),
+                                             .is_always_protected = true}));
+    losses.objects.erase(tainted);
+  }
+  return require_consent(directory.values(), losses, consent, "plan");
 }
 
 Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances) {

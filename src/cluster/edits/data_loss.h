@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/cluster_directory.h"
+#include "cluster/consent.h"
 #include "cluster/edits/data_holders.h"
 #include "records/repairs.h"
 
@@ -49,18 +50,10 @@ std::string move_list(const Losses& losses);
 // Returns the warnings that end a plan.
 Diagnostics loss_warnings(const Losses& losses, bool destroys);
 
-// What the command line says about an operation.
-struct Consent {
-  bool auto_approve = false;
-  bool allow_data_loss = false;  // also true for `down` and `destroy`, whose names say it
-};
-
-// Fails if data would be deleted without a question and without -allow-data-loss, in a cluster with protect_data.
-// `subject` is a word such as "plan" or "roll".
+// Fails unless `consent` covers the losses. `subject` is a word such as "roll".
 Status<> require_consent(const Values& values, const Losses& losses, Consent consent, std::string_view subject);
-
-// Returns the losses of plans that may be applied, and otherwise why they may not.
-Result<Losses> review_losses(Directory& directory, const Effects& effects, Consent consent);
+// The same for the losses of plans.
+Status<> require_consent_to_plans(Directory& directory, Losses losses, Consent consent);
 
 // Fails if one of the instances has a volume that the operator has not given up. Call it just before they are
 // terminated.

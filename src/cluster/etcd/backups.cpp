@@ -100,11 +100,11 @@ Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const RestoreO
   const std::string snapshot = TRY(choose_snapshot(cluster, options.snapshot));
   ClusterLock lock(cluster, reporter);
   TRY(lock.acquire("etcd restore"));
-  if (!options.approved)
+  if (!options.consent.auto_approve)
     TRY(lock.confirm({"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),
                       "Everything written to etcd after this snapshot will be lost."}));
   // The question may have been open for long, and the leader deletes old snapshots.
-  if (!options.approved) TRY(choose_snapshot(cluster, snapshot));
+  if (!options.consent.auto_approve) TRY(choose_snapshot(cluster, snapshot));
   TRY(reporter.check_interrupt());
   TRY(request_restore(cluster, snapshot));
   wake_etcd_nodes(cluster);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/cluster.h"
+#include "cluster/consent.h"
 #include "cluster/reporter.h"
 
 namespace terrace::cluster {
@@ -18,7 +19,7 @@ Result<std::vector<std::string>> list_snapshots(const Cluster& cluster);
 
 struct RestoreOptions {
   std::optional<std::string> snapshot;  // a key or a name; nullopt for the newest
-  bool approved = false;
+  Consent consent = {};
 };
 // Asks the nodes for a restore, and does not wait for it.
 Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const RestoreOptions& options);

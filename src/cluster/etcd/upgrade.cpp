@@ -68,7 +68,7 @@ class EtcdUpgrade {
     report_plan();
     if (has_work) {
       if (options_.dry_run) return {};
-      if (!options_.approved) TRY(get_approval());
+      if (!options_.consent.auto_approve) TRY(get_approval());
       TRY(upgrade_with_locks());
     }
     report_done();

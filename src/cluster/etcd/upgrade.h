@@ -2,6 +2,7 @@
 // the other to restart its etcd. The bucket holds the progress, so that another run can continue.
 #pragma once
 
+#include "cluster/consent.h"
 #include "cluster/etcd/etcd_versions.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/reporter.h"
@@ -13,7 +14,7 @@ struct UpgradeOptions {
   std::string directory = {};  // the cluster's
   std::string folder = {};     // of the stack etcd
   bool dry_run = false;
-  bool approved = false;
+  Consent consent = {};
   std::optional<node::EtcdVersion> to = {};
   Duration timeout = std::chrono::minutes(10);
 };

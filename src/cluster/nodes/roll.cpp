@@ -68,15 +68,15 @@ class Roll {
     const bool has_target = surge_of(view_) > 0 || view_.group.nodes.size() > 1;
     const NodeVolumes moved = has_target ? take_movable(volumes, apps_) : NodeVolumes();
     losses_ = {.volumes = volumes, .moved = moved, .stuck = failed_moves(moved, apps_)};
-    if (has_target) moves_.emplace(cluster_, reporter_, losses_, options_.allow_data_loss);
+    if (has_target) moves_.emplace(cluster_, reporter_, losses_, options_.consent.allow_data_loss);
     report_plan(outdated, volumes, moved);
     if (options_.dry_run) return {};
     if (outdated.empty() && step.kind == Kind::kDone) return finish();
     if (!outdated.empty()) TRY(get_approval(outdated.size(), volumes));
     // The question may have been open for long.
     TRY(reporter_.check_interrupt());
-    TRY(options_.approved ? lock_.renew() : lock_.renew_now());
-    if (!options_.approved) TRY(refresh());
+    TRY(options_.consent.auto_approve ? lock_.renew() : lock_.renew_now());
+    if (!options_.consent.auto_approve) TRY(refresh());
     TRY(options_.back ? restore_launch(*record_.before) : record_old_launch(outdated));
     Status<> replaced = replace_nodes();
     lock_.record("roll", role_, count_text(std::ssize(outdated), "node") + " to replace.", replaced.ok());
@@ -183,8 +183,8 @@ class Roll {
 
   Status<> get_approval(std::size_t count, const NodeVolumes& volumes) {
     const std::string& name = cluster_.values.name;
-    TRY(require_consent(cluster_.values, {.volumes = volumes}, {options_.approved, options_.allow_data_loss}, "roll"));
-    if (options_.approved) return {};
+    TRY(require_consent(cluster_.values, {.volumes = volumes}, options_.consent, "roll"));
+    if (options_.consent.auto_approve) return {};
     if (!volumes.empty())
       return reporter_.confirm(
           {"Roll", "Do you really want to replace these nodes, and delete their volumes?", "", name});

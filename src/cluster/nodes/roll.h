@@ -2,6 +2,7 @@
 // ready, or within the limit of -max-unavailable. If the first new node fails, the role is rolled back.
 #pragma once
 
+#include "cluster/consent.h"
 #include "cluster/nodes/roll_effects.h"
 
 namespace terrace::cluster {
@@ -10,9 +11,8 @@ struct RollOptions {
   std::string role;
   std::string folder = {};  // of its stack; empty if it has none
   bool dry_run = false;
-  bool approved = false;
+  Consent consent = {};
   bool is_planned = false;  // approved with a plan, which did not name volumes
-  bool allow_data_loss = false;
   bool all = false;
   bool back = false;
   std::optional<int64_t> max_unavailable = {};

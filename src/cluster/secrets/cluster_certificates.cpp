@@ -276,7 +276,7 @@ bool ClusterCertificates::needs_care() const {
   return published() != Published::kSame || is_outdated(local_copy());
 }
 
-Status<> ClusterCertificates::remove(bool is_approved, bool allows_data_loss) {
+Status<> ClusterCertificates::remove(Consent consent) {
   TRY(begin_change("certs delete"));
   std::vector<std::string> files;
   for (const CertificateReport& report : certificates_->reports()) {
@@ -299,17 +299,16 @@ Status<> ClusterCertificates::remove(bool is_approved, bool allows_data_loss) {
                   "parameter {}. Running nodes keep their certificates for up to two days, then switch to another CA. "
                   "etcd is unavailable during the switch.",
                   count_text(std::ssize(files), "file"), parameter())};
-  const bool may_lose = is_approved && allows_data_loss;
+  const bool may_lose = consent.auto_approve && consent.allow_data_loss;  // even if the bucket is unreachable
   if (!may_lose && TRY(has_backups(directory_))) {
     const std::string need = fmt::format(
         "The root CA's key opens the backups in {}. Without it, only the parameter {} does, if that still exists.",
         directory_.bucket("backups"), app::backup_key_parameter(directory_.values().name));
-    if (is_approved && directory_.values().flag("protect_data"))
-      return refuse("Deleting a key of the backups needs -allow-data-loss", need + " Nothing was changed.");
+    TRY(consent.allow(directory_.values(), {"Deleting a key of the backups needs -allow-data-loss", need}));
     directory_.reporter.caution(need);
     question.cluster_name = directory_.values().name;
   }
-  if (!is_approved) TRY(lock_->confirm(question));
+  TRY(consent.ask(*lock_, question));
   TRY(cluster().call("Deleting the published etcd CA", remove_parameter(directory_.aws(), parameter())));
   for (const std::string& key : objects)
     TRY(cluster().call("Deleting the stored certificates", aws::remove_object(directory_.aws(), bucket(), key)));

@@ -10,6 +10,7 @@
 #include <vector>
 #include "cluster/cluster_directory.h"
 #include "cluster/cluster_lock.h"
+#include "cluster/consent.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/secrets/stored_certificates.h"
 
@@ -31,7 +32,7 @@ class ClusterCertificates {
   Result<bool> create();
   Result<bool> renew(const std::vector<std::string>& names, Renewal how);
   Status<> fetch();
-  Status<> remove(bool is_approved, bool allows_data_loss);
+  Status<> remove(Consent consent);
 
   // What the last operation has found.
   const Certificates& certificates() const { return *certificates_; }

@@ -167,7 +167,7 @@ Status<> import_ssh_key(Directory& directory) {
   return {};
 }
 
-Status<> delete_ssh_key(Directory& directory, bool is_approved) {
+Status<> delete_ssh_key(Directory& directory, Consent consent) {
   TRY(may_change(directory));
   const Cluster& cluster = directory.cluster();
   ClusterLock lock(cluster, directory.reporter);
@@ -183,7 +183,7 @@ Status<> delete_ssh_key(Directory& directory, bool is_approved) {
       fmt::format("This deletes {}, the key pair in EC2 and the copy in the config bucket. Running nodes still accept "
                   "the key.",
                   key_path(name))};
-  if (!is_approved) TRY(lock.confirm(question));
+  TRY(consent.ask(lock, question));
   if (places.local && directory.has_variable("SSH_AUTH_SOCK"))
     (void)directory.processes.run("ssh-add -q -d \"" + key_path(name) + "\"");  // it may not have been there
   if (places.pair) TRY(cluster.call("Deleting the key pair", "ec2", "DeleteKeyPair", {{"KeyName", name}}));

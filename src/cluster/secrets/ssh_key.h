@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include "cluster/cluster_directory.h"
+#include "cluster/consent.h"
 #include "cluster/secrets/stored_key.h"
 
 namespace terrace::cluster {
@@ -28,7 +29,7 @@ Result<KeyPlaces> create_ssh_key(Directory& directory);
 // The two halves of that for `terrace up`, which stores the key itself. The first only writes to keys/.
 Status<> write_ssh_key(Directory& directory);
 Status<> import_ssh_key(Directory& directory);
-Status<> delete_ssh_key(Directory& directory, bool is_approved);
+Status<> delete_ssh_key(Directory& directory, Consent consent);
 Status<> add_ssh_key_to_agent(Directory& directory);
 Status<> fetch_ssh_key(Directory& directory);
 

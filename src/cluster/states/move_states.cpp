@@ -21,7 +21,7 @@ class StatesMover {
         place_(std::move(place)),
         destination_(place_.bucket.empty() ? "local files" : "s3://" + place_.bucket) {}
 
-  Status<> run(bool auto_approve) {
+  Status<> run(Consent consent) {
     TRY(compare());
     if (!has_work() && !is_disowned()) {
       directory_.reporter.say(fmt::format("The states are already in {}.", destination_));
@@ -30,7 +30,7 @@ class StatesMover {
     ClusterLock lock(directory_.cluster(), directory_.reporter);
     TRY(lock.acquire(place_.bucket.empty() ? "backend local" : "backend s3"));
     report_plan();
-    if (!auto_approve) TRY(lock.confirm({"Move", "Do you want to move the states?"}));
+    TRY(consent.ask(lock, {"Move", "Do you want to move the states?"}));
     const Status<> moved = move();
     Diagnostics diagnostics;
     for (Stack& stack : stacks_) {
@@ -239,8 +239,8 @@ class StatesMover {
 
 }  // namespace
 
-Status<> move_states(Directory& directory, stacks::StatePlace place, bool auto_approve) {
-  return StatesMover(directory, std::move(place)).run(auto_approve);
+Status<> move_states(Directory& directory, stacks::StatePlace place, Consent consent) {
+  return StatesMover(directory, std::move(place)).run(consent);
 }
 
 }  // namespace terrace::cluster

@@ -3,11 +3,12 @@
 #pragma once
 
 #include "cluster/cluster_directory.h"
+#include "cluster/consent.h"
 #include "stacks/state_places.h"
 
 namespace terrace::cluster {
 
 // AWS must be open. A `place` without a bucket stands for local files.
-Status<> move_states(Directory& directory, stacks::StatePlace place, bool auto_approve);
+Status<> move_states(Directory& directory, stacks::StatePlace place, Consent consent);
 
 }  // namespace terrace::cluster

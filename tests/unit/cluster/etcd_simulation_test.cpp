@@ -150,7 +150,8 @@ Status<> upgrade_once(UpgradeWorld& world, Operator& user, bool approved) {
   if (!user.files.has(kEtcdImageFile)) user.files.put(kEtcdImageFile, "ETCD_IMAGE=" + image_of(world.old) + "\n");
   Effects effects(world, user);
   user.restart();
-  Status<> upgraded = upgrade_etcd(user.cluster(), user, effects, {.approved = approved, .timeout = seconds(90)});
+  Status<> upgraded =
+      upgrade_etcd(user.cluster(), user, effects, {.consent = {.auto_approve = approved}, .timeout = seconds(90)});
   if (upgraded.ok()) world.check_success();
   return upgraded;
 }

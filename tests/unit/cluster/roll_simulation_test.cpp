@@ -160,7 +160,7 @@ class Effects final : public RollEffects {
 Status<> roll_once(GroupWorld& world, Operator& user, bool all, bool approved) {
   RollOptions options = world.options;
   options.all = all;
-  options.approved = approved;
+  options.consent.auto_approve = approved;
   options.timeout = seconds(120);
   Effects effects(world, user);
   user.restart();

@@ -102,9 +102,9 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
       "Terminates a failed node that auto-repair has not replaced, so that its group launches a new one. This deletes "
       "the node's disks. An etcd node that may have data is not terminated while it is a voting member, or while etcd "
       "has no quorum.");
-  flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &consent.allow_data_loss,
-                "In a cluster with protect_data, let -auto-approve replace a node with volumes of applications.");
+  consent.add_auto_approve(flags);
+  consent.add_allow_data_loss(
+      flags, "In a cluster with protect_data, let -auto-approve replace a node with volumes of applications.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) {

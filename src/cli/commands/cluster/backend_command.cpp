@@ -26,18 +26,18 @@ int backend_show(Context& context, const Arguments& arguments) {
 
 int backend_s3(Context& context, const Arguments& arguments) {
   std::string bucket;
-  bool auto_approve = false;
+  cluster::Consent consent;
   Flags flags("backend s3 [options]",
               "Stores the states of all stacks in an S3 bucket that all operators of the cluster share, with a lock "
               "for each state. Creates the bucket and copies the existing states.");
   flags.text("bucket", &bucket, "NAME", "The bucket. Defaults to the one in use, or to ACCOUNT-CLUSTER-states.");
-  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) -> Status<> {
     TRY(cluster::may_change_states(directory));
     if (bucket.empty()) bucket = stacks::written_place(context.files).bucket;
     if (bucket.empty()) bucket = directory.bucket("states");
-    TRY(cluster::move_states(directory, {bucket, directory.aws().region(), directory.values().profile}, auto_approve));
+    TRY(cluster::move_states(directory, {bucket, directory.aws().region(), directory.values().profile}, consent));
     ClusterAccess moved(context);
     TRY(moved.read());
     return cluster::share_local_files(moved, context.files);
@@ -45,17 +45,17 @@ int backend_s3(Context& context, const Arguments& arguments) {
 }
 
 int backend_local(Context& context, const Arguments& arguments) {
-  bool auto_approve = false;
+  cluster::Consent consent;
   Flags flags("backend local [options]",
               "Stores the states of all stacks in local files, next to their configurations. The bucket keeps its "
               "copies, and tells other operators that the states have moved.");
-  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) -> Status<> {
     TRY(cluster::may_change_states(directory));
     if (const auto moved = cluster::find_moved_states(directory, cluster::MoveSearch::kAnyBucket))
       cluster::warn_of(directory.reporter, *moved);
-    return cluster::move_states(directory, {}, auto_approve);
+    return cluster::move_states(directory, {}, consent);
   });
 }
 

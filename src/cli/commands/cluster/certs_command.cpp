@@ -142,17 +142,16 @@ int show_certs_command(Context& context, const Arguments& arguments) {
 }
 
 int delete_command(Context& context, const Arguments& arguments) {
-  bool is_approved = false;
-  bool allows_data_loss = false;
+  cluster::Consent consent;
   Flags flags("certs delete [options]",
               "Deletes the cluster's certificates and keys, their copy in the config bucket, and the published etcd "
               "CA. Use this after the cluster was "
               "destroyed.");
-  flags.boolean("auto-approve", &is_approved, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &allows_data_loss, "Let -auto-approve delete the key that opens the backups.");
+  consent.add_auto_approve(flags);
+  consent.add_allow_data_loss(flags, "Let -auto-approve delete the key that opens the backups.");
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) {
-    return cluster::ClusterCertificates(directory).remove(is_approved, allows_data_loss);
+    return cluster::ClusterCertificates(directory).remove(consent);
   });
 }
 

@@ -23,10 +23,10 @@ constexpr const char* kStack = "cloudtrail";
 int change(Context& context, const Arguments& arguments, const char* name, const char* description, bool destroy) {
   bool dry_run = false;
   RunFlags run;
-  run.destroy = run.is_destroy = destroy;
+  if (destroy) run.set_destroy_command();
   Flags flags(fmt::format("cloudtrail {} [options]", name), description);
   flags.boolean("dry-run", &dry_run, "Only show what would change.");
-  flags.boolean("auto-approve", &run.auto_approve, "Don't ask for confirmation.");
+  run.consent.add_auto_approve(flags);
   flags.boolean("json", &run.json, "Print the progress as JSON lines.");
   if (auto code = context.parse(flags, arguments)) return *code;
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());

@@ -155,7 +155,7 @@ int push(Context& context, const Arguments& arguments) {
               "roll ROLE\".");
   bool now = false;
   flags.boolean("now", &now, "Also apply it on running nodes, within a minute.");
-  flags.boolean("auto-approve", &run.auto_approve, "Don't ask for confirmation.");
+  run.consent.add_auto_approve(flags);
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   ClusterAccess access(context);

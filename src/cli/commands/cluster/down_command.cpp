@@ -117,7 +117,7 @@ class Down {
     if (!shown.check(cluster::refuse_protected(refused))) return false;
     if (!access_.values().flag("buckets_force_destroy"))
       std::ranges::move(cluster::application_records(plans), std::back_inserter(protections));
-    if (!protections.empty() && !force_ && flags_.auto_approve) return reject(shown, protections);
+    if (!protections.empty() && !force_ && flags_.consent.auto_approve) return reject(shown, protections);
     snapshots_ = cluster::final_snapshots(plans);
     if (!flags_.json && !protections.empty())
       context_.print("\nThese objects are protected from deletion:\n" + cluster::protection_lines(protections));
@@ -242,7 +242,7 @@ int down_command(Context& context, const Arguments& arguments) {
                 "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
-  run.destroy = run.is_destroy = true;
+  run.set_destroy_command();
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   return take_down_stacks(context, std::move(run), rest, Listing::kCompact, force);
 }

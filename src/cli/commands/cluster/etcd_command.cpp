@@ -182,7 +182,7 @@ int restore_subcommand(Context& context, const Arguments& arguments) {
               "Restores etcd from a snapshot, by default from the newest. Each node moves its data to a backup folder, "
               "the first node creates a new cluster from the snapshot, and the others join it. Everything written "
               "after the snapshot is lost.");
-  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  options.consent.add_auto_approve(flags);
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   if (!rest.empty()) options.snapshot = rest[0];

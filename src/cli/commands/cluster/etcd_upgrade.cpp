@@ -82,7 +82,7 @@ class UpgradeOnAws final : public cluster::UpgradeEffects {
     flags.only = true;
     flags.targets = {cluster::kNodeConfigAddress};
     flags.warns_of_targets = false;
-    flags.auto_approve = true;
+    flags.consent.auto_approve = true;
     flags.json = json_;
     flags.unchanged = fmt::format("The configuration already names {}.\n", image);
     Signals& signals = *context_.signals;
@@ -118,7 +118,7 @@ int etcd_upgrade_command(Context& context, const Arguments& arguments) {
              "The version to upgrade to: a later release of the same minor version, or of the next one.");
   flags.boolean("dry-run", &options.dry_run, "Run the checks, show which members would restart, and change nothing.");
   flags.boolean("json", &json, "Print each step as a line of JSON.");
-  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  options.consent.add_auto_approve(flags);
   flags.duration("timeout", &options.timeout, "DURATION", "How long to wait for each member. Defaults to 10m.");
   if (auto code = context.parse(flags, arguments)) return *code;
   options.to = node::parse_etcd_version(to);

@@ -48,13 +48,13 @@ int create_key_command(Context& context, const Arguments& arguments) {
 }
 
 int delete_key_command(Context& context, const Arguments& arguments) {
-  bool approved = false;
+  cluster::Consent consent;
   Flags flags("keys delete [options]",
               "Deletes the cluster's SSH key: the file, the EC2 key pair and the copy in the config bucket.");
-  flags.boolean("auto-approve", &approved, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   if (auto code = context.parse(flags, arguments)) return *code;
   return run_change(context, false,
-                    [&](cluster::Directory& directory) { return cluster::delete_ssh_key(directory, approved); });
+                    [&](cluster::Directory& directory) { return cluster::delete_ssh_key(directory, consent); });
 }
 
 int exists_command(Context& context, const Arguments& arguments) {

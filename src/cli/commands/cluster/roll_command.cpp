@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/stack_commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/may_change.h"
 #include "cluster/nodes/roll.h"
@@ -22,9 +23,8 @@ int run_roll(Context& context, cluster::RollOptions options, bool json) {
 
 }  // namespace
 
-int roll_after_apply(Context& context, const std::string& role, bool auto_approve, bool allow_data_loss) {
-  return run_roll(
-      context, {.role = role, .approved = auto_approve, .is_planned = true, .allow_data_loss = allow_data_loss}, false);
+int roll_after_apply(Context& context, const std::string& role, cluster::Consent consent) {
+  return run_roll(context, {.role = role, .consent = consent, .is_planned = true}, false);
 }
 
 int roll_command(Context& context, const Arguments& arguments) {
@@ -47,10 +47,11 @@ int roll_command(Context& context, const Arguments& arguments) {
   flags.boolean("back", &options.back,
                 "Roll all nodes back to the image and configuration from before the last roll. The files are not "
                 "changed, so the next apply restores the new ones.");
-  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &options.allow_data_loss,
-                "Give up a volume whose move fails a second time. In a cluster with protect_data, also let "
-                "-auto-approve delete the listed volumes that can't move.");
+  options.consent.add_auto_approve(flags);
+  options.consent.add_allow_data_loss(
+      flags,
+      "Give up a volume whose move fails a second time. In a cluster with protect_data, also let "
+      "-auto-approve delete the listed volumes that can't move.");
   flags.integer("max-surge", &max_surge, "N",
                 "The number of extra nodes allowed. Defaults to 1, or to 0 with -max-unavailable. For etcd, always 1 "
                 "with a single member and otherwise 0.");

@@ -15,6 +15,7 @@
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster_directory.h"
 #include "cli/run/signals.h"
+#include "cluster/consent.h"
 #include "cluster/console.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/edits/prices.h"
@@ -33,7 +34,7 @@ constexpr const char* kSelftestFolder = "terrace-selftest";
 
 struct SelftestOptions {
   bool clean = false;
-  bool approved = false;
+  cluster::Consent consent;
   bool json = false;
   std::string region;
   std::string folder = kSelftestFolder;
@@ -139,8 +140,8 @@ class Selftest {
                   {"dollars_an_hour", dollars}});
       return true;
     }
-    context_.print("\n" + text + (options_.approved ? "\n" : ""));
-    return options_.approved || parent_.reporter.confirm({"Self-test", "Do you want to run the self-test?"}).ok();
+    context_.print("\n" + text + (options_.consent.auto_approve ? "\n" : ""));
+    return options_.consent.ask(parent_.reporter, {"Self-test", "Do you want to run the self-test?"}).ok();
   }
 
   void run_checks(SelftestChecks& checks) {
@@ -259,7 +260,7 @@ int selftest_command(Context& context, const Arguments& arguments) {
               "nodes, restores a snapshot, and removes everything. Writes a report without secrets or account IDs. In "
               "a cluster's directory it uses that cluster's region and profile, and does not touch the cluster.");
   flags.boolean("clean", &options.clean, "Remove what an interrupted or failed self-test has left, and nothing else.");
-  flags.boolean("auto-approve", &options.approved, "Don't ask for confirmation.");
+  options.consent.add_auto_approve(flags);
   flags.boolean("json", &options.json, "Print each check as a line of JSON. Needs -auto-approve or -clean.");
   flags.text("region", &options.region, "REGION",
              "The AWS region. Defaults to the cluster's, AWS_REGION or us-west-2.");
@@ -272,7 +273,7 @@ int selftest_command(Context& context, const Arguments& arguments) {
   if (options.folder.empty() || options.report.empty() || options.image.empty())
     return context.fail("An option is empty", "-dir, -report and -image need a value.");
   if (options.timeout <= Duration{0}) return context.fail("Invalid value for -timeout", "-timeout must be positive.");
-  if (options.json && !options.approved && !options.clean)
+  if (options.json && !options.consent.auto_approve && !options.clean)
     return context.fail("-json needs -auto-approve",
                         "With -json, terrace cannot ask for confirmation before it creates the cluster.");
   Selftest selftest(context, options);

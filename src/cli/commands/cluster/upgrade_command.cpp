@@ -5,19 +5,20 @@
 #include "cli/commands/commands.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/cluster_directory.h"
+#include "cluster/consent.h"
 
 namespace terrace::cli {
 
 int upgrade_command(Context& context, const Arguments& arguments) {
   bool dry_run = false;
-  bool auto_approve = false;
+  cluster::Consent consent;
   Flags flags("upgrade [options]",
               "Updates the files of a cluster directory to this version of terrace. Lists the consequences and the "
               "files, then asks. Your edits are kept. If you and the new version changed the same lines, the file gets "
               "conflict markers, as in git. "
               "Nothing in AWS changes before the next apply.");
   flags.boolean("dry-run", &dry_run, "Show the differences line by line, and write nothing.");
-  flags.boolean("auto-approve", &auto_approve, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   if (auto code = context.parse(flags, arguments)) return *code;
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
   AwsAccess access(context);
@@ -35,7 +36,7 @@ int upgrade_command(Context& context, const Arguments& arguments) {
   const cluster::Question question{
       "Upgrade", "Do you want to write these changes?",
       "Only files in this directory change. \"terrace upgrade -dry-run\" shows each line."};
-  if (!auto_approve && !context.check(access.reporter.confirm(question))) return 1;
+  if (!context.check(consent.ask(access.reporter, question))) return 1;
   if (!context.check(cluster::write_upgrade(context.files, *upgrade))) return 1;
   std::string listed;
   for (const FileChange& change : upgrade->changes) listed += change.conflicts > 0 ? "  " + change.path + "\n" : "";

@@ -133,7 +133,8 @@ bool StackGuard::review(const plan::Plan& plan, const RunFlags& flags, Diagnosti
     TRY(cluster::shown_unless(!diagnostics.has_errors()));
     const cluster::Plans plans = {{stack, &plan}};
     TRY(cluster::refuse_protected(TRY(cluster::find_protections(directory, plans))));
-    losses_ = TRY(cluster::review_losses(directory, {plans}, {flags.auto_approve, flags.allows_data_loss()}));
+    losses_ = TRY(cluster::find_losses(directory, {plans}));
+    TRY(cluster::require_consent_to_plans(directory, losses_, flags.consent));
     diagnostics.append(cluster::loss_warnings(losses_, destroys));
     return {};
   };
@@ -142,7 +143,7 @@ bool StackGuard::review(const plan::Plan& plan, const RunFlags& flags, Diagnosti
 
 bool StackGuard::approve(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
   const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
-    if (!losses_.empty() && !flags.auto_approve && !flags.is_destroy)
+    if (!losses_.empty() && !flags.consent.auto_approve && !flags.is_destroy)
       TRY(directory.reporter.confirm(cluster::loss_question(directory.values(), losses_)));
     // Without changes, an apply still saves what the refresh has found.
     const bool concerns_others = plan::has_changes(plan) || cluster::has_shared_states(directory.stacks());

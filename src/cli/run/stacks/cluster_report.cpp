@@ -327,16 +327,16 @@ bool ClusterRun::keeps_protected_objects() {
 }
 
 bool ClusterRun::approved() {
-  if (!flags_.auto_approve && (!flags_.input || flags_.json))
+  if (!flags_.consent.auto_approve && (!flags_.input || flags_.json))
     return check(cluster::refuse(
         "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
                     flags_.json ? "-json" : "-input=false")));
   const auto approve = [&]() -> Status<> {
-    const cluster::Losses& losses = losses_ =
-        TRY(cluster::review_losses(access_, effects(), {flags_.auto_approve, flags_.allows_data_loss()}));
+    const cluster::Losses& losses = losses_ = TRY(cluster::find_losses(access_, effects()));
+    TRY(cluster::require_consent_to_plans(access_, losses, flags_.consent));
     tell(first_stack(), cluster::loss_warnings(losses, flags_.destroy));
-    if (flags_.auto_approve) return {};
+    if (flags_.consent.auto_approve) return {};
     return access_.reporter.confirm(
         losses.empty() || flags_.destroy ? plain_question() : cluster::loss_question(access_.values(), losses));
   };

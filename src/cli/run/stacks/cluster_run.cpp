@@ -172,7 +172,7 @@ bool ClusterRun::makes_nothing_twice() {
 }
 
 bool ClusterRun::may_still_apply(std::optional<cluster::ClusterLock>& lock) {
-  if (flags_.auto_approve || std::exchange(is_rechecked_, true)) return !lock || check(lock->renew());
+  if (flags_.consent.auto_approve || std::exchange(is_rechecked_, true)) return !lock || check(lock->renew());
   return (!lock || check(lock->renew_now())) && check_all(cluster::recheck_zones(access_, plans()));
 }
 
@@ -181,7 +181,7 @@ int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& loc
   if (!may_still_apply(lock)) return 1;
   if (!losses_.smaller.empty() &&
       !check(cluster::shrink_groups(access_.cluster(), access_.reporter, lock ? &*lock : nullptr, losses_,
-                                    flags_.allows_data_loss())))
+                                    flags_.consent.allow_data_loss)))
     return 1;
   signals.is_changing = true;
   if (is_guided()) dns_timeout_ = flags_.dns_timeout;
