@@ -35,7 +35,7 @@ void Context::show(const Diagnostics& diagnostics, const std::string& directory)
   Diagnostics arranged = arrange(without_secrets(diagnostics, typed));
   for (Diagnostic& diagnostic : arranged.items()) {
     diagnostic.summary = visible(diagnostic.summary);
-    diagnostic.detail = visible(diagnostic.detail);
+    diagnostic.detail = visible(has_changed ? after_earlier_changes(diagnostic.detail) : diagnostic.detail);
     const std::string text = render_diagnostic(diagnostic, options);
     if (diagnostic.severity == Severity::kError || terminal.is_for_result()) {
       terminal.print_error(text);

@@ -60,6 +60,8 @@ struct Context {
   bool is_for_programs = false;  // standard output has JSON or a raw value, so questions go to standard error
   // If set, show() passes diagnostics and their directory here instead of printing them. `doctor` sets it.
   std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
+  // An earlier step of the command has changed something, which a later step does not know. show() corrects its errors.
+  bool has_changed = false;
   Arguments typed = {};  // the command's arguments, whose values show() does not repeat
 
   // Diagnostics on standard error; warnings go to standard output, as Terraform's do, unless that is for a result.

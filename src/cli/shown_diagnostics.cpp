@@ -30,4 +30,10 @@ Diagnostics without_secrets(Diagnostics diagnostics, const std::vector<std::stri
   return diagnostics;
 }
 
+std::string after_earlier_changes(std::string detail) {
+  const std::size_t claim = detail.find("Nothing was changed");
+  if (claim != std::string::npos) detail.insert(claim + std::string_view("Nothing").size(), " more");
+  return detail;
+}
+
 }  // namespace terrace::cli

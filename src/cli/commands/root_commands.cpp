@@ -91,7 +91,7 @@ class RootRun {
     start();
     bool planned = make_plan("OperationTypePlan");
     if (planned && !flags_.out.empty()) planned = write_plan();
-    if (planned) planned = passes([&](auto& plan, auto& said) { return guard_.show_losses(plan, said); });
+    if (planned) planned = gate_.show_losses(operation_->run().plan());
     close();
     if (!planned) return 1;
     view_->saved(operation_->run().plan(), flags_.out);
@@ -102,15 +102,14 @@ class RootRun {
 
   int apply() {
     if (!flags_.consent.auto_approve && (flags_.json || !flags_.input)) return refuse_to_ask();
-    if (!guard_.cluster_is_free()) return 1;
     Signals signals(context_);
+    if (!gate_.open(running_command(), flags_, flags_.mode())) return 1;
     start();
     bool good = make_plan("OperationTypeApply");
     return finish_apply(good, signals);
   }
 
   int apply_file(const std::string& path) {
-    if (!guard_.cluster_is_free()) return 1;
     Signals signals(context_);
     Result<std::string, FileError> bytes = context_.files.read(path);
     if (!bytes) {
@@ -128,7 +127,8 @@ class RootRun {
     saved.diagnostics.append(flags_.check(context_));
     if (!saved.diagnostics.has_errors()) saved.diagnostics.append(check_planning_options(flags_, saved.value.plan));
     view_->diagnostics(saved.diagnostics);
-    if (saved.diagnostics.has_errors()) return 1;
+    flags_.consent.auto_approve = true;  // a saved plan is applied without a question
+    if (saved.diagnostics.has_errors() || !gate_.open(running_command(), flags_, saved.value.plan.mode)) return 1;
     start();
     Diagnostics diagnostics = operation_->load(saved.value);
     bool good = diagnostics.has_errors() || wait_for(operation_->open("OperationTypeApply"), diagnostics);
@@ -136,14 +136,13 @@ class RootRun {
     good = good && !diagnostics.has_errors();
     if (good) view_->loaded(operation_->run().plan());
     view_->diagnostics(diagnostics);
-    flags_.consent.auto_approve = true;  // a saved plan is applied without a question
     return finish_apply(good, signals);
   }
 
  private:
   int finish_apply(bool has_plan, Signals& signals) {
-    const bool good = has_plan && approve_and_apply(signals);
-    if (has_plan) guard_.record(operation_->run().plan(), good);
+    const auto ask = [&] { return approved(); };
+    const bool good = has_plan && gate_.pass(operation_->run().plan(), flags_, ask, [&] { return carry_out(signals); });
     close();
     return good ? 0 : 1;
   }
@@ -169,7 +168,7 @@ class RootRun {
   }
 
   void close() {
-    guard_.release();
+    gate_.close();
     if (!context_.signals->interrupt.requested) return view_->diagnostics(context_.loop.run(operation_->close()));
     (void)run_within(context_.loop, kUnlockingTime, operation_->close());
     context_.loop.drop_tasks();
@@ -246,20 +245,6 @@ class RootRun {
     return yes;
   }
 
-  // Runs a guard on the plan, and shows what it says.
-  bool passes(const std::function<bool(const plan::Plan&, Diagnostics&)>& guard) {
-    Diagnostics said;
-    const bool has_passed = guard(operation_->run().plan(), said);
-    view_->diagnostics(said);
-    return has_passed;
-  }
-
-  bool approve_and_apply(Signals& signals) {
-    if (!passes([&](auto& plan, auto& said) { return guard_.review(plan, flags_, said); })) return false;
-    if (plan::applyable(operation_->run().plan()) && !flags_.consent.auto_approve && !approved()) return false;
-    return passes([&](auto& plan, auto& said) { return guard_.approve(plan, flags_, said); }) && carry_out(signals);
-  }
-
   bool carry_out(Signals& signals) {
     apply::Options options;
     if (flags_.parallelism > 0) options.parallelism = flags_.parallelism;
@@ -293,7 +278,7 @@ class RootRun {
   std::unique_ptr<RunView> view_;
   FileSystem* files_ = nullptr;  // with generated configuration; null for the disk alone
   std::unique_ptr<apply::Operation> operation_;
-  StackGuard guard_{context_, running_command()};
+  FolderGate gate_{context_, [this](const Diagnostics& found) { view_->diagnostics(found); }};
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "cli/run/cluster_directory.h"
 #include "cli/views/plan_view.h"
 #include "cluster/cluster_directory.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/edits/name_changes.h"
 #include "cluster/run/cluster_plan.h"
@@ -205,11 +206,11 @@ int show_cluster_plan(Context& context, std::string_view bytes, const std::strin
                             saved.region, saved.account, rfc3339(std::chrono::seconds(saved.flags.plan_time_s)),
                             visible(saved.build)));
   context.print(text + total_text(context, plans));
+  context.show(cluster::deleted_zone_warnings(plans));
+  context.show(cluster::deleted_record_warnings(cluster::platform_plans(plans)));
   // The volumes are on the nodes, which `apply` asks.
-  context.show(cluster::loss_warnings({.objects = cluster::data_losses(plans),
-                                       .vanished = cluster::vanished_holders(plans),
-                                       .names = cluster::deleted_names_warnings(plans)},
-                                      saved.flags.destroy));
+  context.show(cluster::loss_warnings(
+      {.objects = cluster::data_losses(plans), .vanished = cluster::vanished_holders(plans)}, saved.flags.destroy));
   return 0;
 }
 

@@ -22,7 +22,6 @@
 #include "cluster/may_change.h"
 #include "cluster/run/cluster_plan.h"
 #include "cluster/run/first_run.h"
-#include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
 #include "cluster/run/stack_import.h"
 #include "cluster/run/state_checks.h"
@@ -52,13 +51,7 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
                    cluster::check_values(context.files, access.stacks(), run.selected(), context.environment.all(),
                                          flags.variables, sources)))
     return false;
-  if (flags.saved != nullptr && !run.fits_saved_plan()) return false;
-  const Diagnostics folderless = cluster::name_folderless_states(access, flags.destroy ? run.selected() : Arguments());
-  if (flags.json && !folderless.has_errors()) {
-    for (const Diagnostic& each : folderless.items()) access.reporter.caution(each.summary + ". " + each.detail);
-  }
-  return !show_refusal(context, flags, folderless) &&
-         context.check(cluster::check_state_places(access, run.selected(), flags.destroy));
+  return flags.saved == nullptr || run.fits_saved_plan();
 }
 
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names) {
@@ -70,8 +63,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
                                     flags.out));
   ClusterAccess access(context);
   ClusterRun run(context, access, flags);
-  if (!choose_stacks(context, access, run, flags, names)) return 1;
-  if (!flags.json) context.show(cluster::check_states_are_shared(access, run.selected(), Severity::kWarning));
+  if (!choose_stacks(context, access, run, flags, names) || !run.preview_gate()) return 1;
   run.plan("OperationTypePlan");
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
@@ -121,36 +113,29 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
               Applied& applied) {
   Signals signals(context);
   ClusterRun run(context, access, flags);
-  if (!choose_stacks(context, access, run, flags, names)) return 1;
-  if (show_refusal(context, flags, cluster::check_states_are_shared(access, run.selected(), Severity::kError)) ||
-      !context.check(access.check_session_lock()))
-    return 1;
+  if (!choose_stacks(context, access, run, flags, names) || !run.open_gate(running_command(), names)) return 1;
   const bool is_guided = run.is_guided();
   cluster::FirstRun first(access, run.selected(),
                           {is_guided && !flags.skips_checks, is_guided || flags.creates_key, is_guided},
                           [&](bool is_new) { return ask_passphrase(context, is_new); });
   if (const Status<> prepared = first.before_plan(); !prepared.ok())
     return fail_before_plan(context, flags, prepared.error());
-  std::optional<cluster::ClusterLock> lock;
-  if (!run.lock_before_plan(lock, running_command())) return 1;
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
-  if (code == 0 && run.has_changes() &&
-      (!run.makes_nothing_twice() || !run.keeps_protected_objects() || !run.lock_cluster(lock, running_command()) ||
-       !run.show_node_changes() || !run.approved() || !run.check(first.after_approval())))
-    code = 1;
-  if (code == 0 && flags.on_approval && !run.check(flags.on_approval())) code = 1;
-  const bool applies = code == 0 && !run.selected().empty() && (run.has_changes() || listing == Listing::kFull);
-  // Without changes, it still saves what the refresh has found.
-  if (applies && !run.has_changes() && cluster::has_shared_states(access.stacks()) &&
-      !run.lock_cluster(lock, running_command()))
-    code = 1;
-  else if (applies)
-    code = run.apply(signals, lock);
+  if (code == 0 && run.has_changes() && !run.show_node_changes()) code = 1;
+  bool has_begun = false;
+  const auto act = [&]() -> Status<> {
+    if (flags.on_approval) TRY(flags.on_approval());
+    TRY(first.after_approval(run.gate().lock()));
+    has_begun = true;
+    return run.apply(signals, run.gate());
+  };
+  if (code == 0 && run.has_work(listing)) code = run.pass_gate(act);
+  first.close();
   run.close();
-  applied = {run.selected(), run.roles_to_roll(), applies && code != 0 && !signals.interrupt.requested};
-  if (code == 0 && flags.saved == nullptr && !context.check(cluster::share_local_files(access, context.files)))
-    code = 1;
+  applied = {run.selected(), run.roles_to_roll(), has_begun && code != 0 && !signals.interrupt.requested};
+  const bool shares_files = flags.saved == nullptr && flags.listed_app.empty();
+  if (code == 0 && shares_files && !context.check(cluster::share_local_files(access, context.files))) code = 1;
   return code;
 }
 
@@ -167,7 +152,7 @@ int apply_and_roll(Context& context, ClusterAccess& access, const RunFlags& flag
 }  // namespace
 
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing) {
-  if (flags.destroy) return take_down_stacks(context, flags, names, listing, false);
+  if (flags.destroy) return take_down_stacks(context, flags, names, listing);
   ClusterAccess access(context, flags.json);
   Applied applied;
   return apply_and_roll(context, access, flags, names, listing, applied);

@@ -15,8 +15,8 @@ bool choose_stacks(Context& context, ClusterAccess& access, ClusterRun& run, con
 // every stack. apply_stacks() also runs destroy and refresh.
 int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names);
 int apply_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing = Listing::kFull);
-// Destroys the named stacks, after the stacks that depend on them. With `force`, also destroys protected objects.
-int take_down_stacks(Context& context, RunFlags flags, const Arguments& names, Listing listing, bool force);
+// Destroys the named stacks, after the stacks that depend on them.
+int take_down_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing);
 // Rolls a role whose roll was approved with a plan. Asks only if that deletes volumes.
 int roll_after_apply(Context& context, const std::string& role, cluster::Consent consent);
 // Rebuilds lost states from the objects that exist in AWS.

@@ -6,10 +6,21 @@
 #include "base/json_fields.h"
 #include "base/own_process.h"
 #include "cli/run/aws_access.h"
+#include "cluster/run/guards.h"
 #include "cluster/values.h"
 #include "state/address.h"
 
 namespace terrace::cli {
+
+cluster::Intent RunFlags::intent() const {
+  return {.mode = mode(),
+          .consent = consent,
+          .is_saved = saved != nullptr,
+          .force = force,
+          .listed_app = listed_app,
+          .takes_lock = lock && !has_cluster_lock,
+          .lock_timeout = lock_timeout};
+}
 
 void RunFlags::add_variables_to(Flags& flags) {
   flags.call(

@@ -13,7 +13,8 @@
 
 namespace terrace::cluster {
 struct ClusterPlan;
-}
+struct Intent;
+}  // namespace terrace::cluster
 
 namespace terrace::cli {
 
@@ -41,6 +42,9 @@ struct RunFlags : cluster::PlanFlags {
   bool creates_key = false;  // also in another directory
   bool skips_checks = false;
   Duration dns_timeout{0};
+  bool force = false;                     // of `down`
+  bool has_cluster_lock = false;          // the command has taken it, for more than this run
+  std::string listed_app;                 // of a deploy: the run may list it, and do nothing else
   std::function<Status<>()> on_approval;  // may be empty
   std::string state;
   std::string state_out;
@@ -48,6 +52,9 @@ struct RunFlags : cluster::PlanFlags {
 
   // For `destroy` and `down`, whose names say that they delete data.
   void set_destroy_command() { destroy = is_destroy = consent.allow_data_loss = true; }
+
+  // Returns what the guards need to know.
+  cluster::Intent intent() const;
 
   void add_to(Flags& flags, bool planning, bool applying);
   void add_variables_to(Flags& flags);    // only -var and -var-file

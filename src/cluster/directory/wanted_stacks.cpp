@@ -12,6 +12,11 @@ bool is_platform_stack(const std::string& name) {
   });
 }
 
+Plans platform_plans(Plans plans) {
+  std::erase_if(plans, [](const auto& each) { return !is_platform_stack(each.first); });
+  return plans;
+}
+
 bool chooses_stacks(const Values& values) {
   const auto found = values.all.find("optional_stacks");
   return found != values.all.end() && found->second.has_content();

@@ -5,11 +5,14 @@
 #include <vector>
 
 #include "cluster/cluster_directory.h"
+#include "cluster/plans.h"
 
 namespace terrace::cluster {
 
 // Returns whether terrace brings a stack of this name.
 bool is_platform_stack(const std::string& name);
+// Returns the plans of such stacks.
+Plans platform_plans(Plans plans);
 
 bool chooses_stacks(const Values& values);
 

@@ -6,8 +6,6 @@
 #include <ranges>
 
 #include "cluster/data_requests.h"
-#include "cluster/edits/backup_changes.h"
-#include "cluster/edits/name_changes.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/running_versions.h"
 
@@ -96,9 +94,6 @@ Status<> add_shrinking_groups(Directory& directory, const Effects& effects, Loss
 
 Result<Losses> find_losses(Directory& directory, const Effects& effects) {
   Losses losses{.objects = data_losses(effects.plans), .vanished = vanished_holders(effects.plans)};
-  losses.names = TRY(review_new_names(directory, effects.plans));
-  losses.names.append(deleted_names_warnings(effects.plans));
-  losses.names.append(backup_warnings(effects.plans));
   std::vector<Node> nodes = effects.terminated;
   TRY(add_shrinking_groups(directory, effects, losses, nodes));
   std::erase_if(nodes, [](const Node& node) { return node.role == "etcd"; });  // they run no tasks
@@ -130,7 +125,7 @@ std::string loss_list(const Losses& losses) {
 }
 
 Diagnostics loss_warnings(const Losses& losses, bool destroys) {
-  Diagnostics diagnostics = losses.names;
+  Diagnostics diagnostics;
   if (!losses.vanished.empty()) diagnostics.warning("Data is gone", vanished_text(losses.vanished));
   if (!losses.moved.empty()) diagnostics.warning("This plan moves volumes", move_list(losses));
   if (!losses.deletes_data()) return diagnostics;

@@ -29,7 +29,6 @@ struct Losses {
   std::vector<DataLoss> vanished = {};  // deleted outside of terrace
   NodeVolumes moved = {};               // instead of being lost
   std::vector<SmallerGroup> smaller = {};
-  Diagnostics names = {};  // warnings about zones, records and backups
   NodeVolumes stuck = {};  // those of `moved` that have failed to move before; -allow-data-loss covers them, too
   std::vector<std::string> exposed = {};  // the instances that applying the plans may terminate
   // Those of `volumes` whose nodes a roll has terminated. They may start empty on its next node, as its question says.

@@ -7,6 +7,7 @@
 #include "aws/types/route53/record_values.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/directory/wanted_stacks.h"
 #include "cluster/edits/uses.h"
 #include "cluster/names/domains.h"
 #include "cluster/names/zone_records.h"
@@ -147,6 +148,22 @@ std::set<std::string> stored_records(Directory& directory, const Plans& plans) {
   return stored;
 }
 
+std::set<std::string> deleted_public_zones(const Plans& plans) {
+  std::set<std::string> ids;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
+    if (removes(*change) && is_public_zone(change->before)) ids.insert(lang::text_of(change->before, "id"));
+  }
+  return ids;
+}
+
+// Returns the value of a record that validates certificates, and otherwise an empty string.
+std::string validation_value(const lang::Value& record) {
+  const lang::Value& values = record.attribute("records");
+  if (!values.has_content() || values.length() != 1) return {};
+  const std::string value = values.elements()[0].as_string();
+  return aws::is_acm_validation(lang::text_of(record, "type"), value) ? value : "";
+}
+
 // The values may name the cluster's own zone as an existing one, and so have it deleted.
 void refuse_own_zone_as_existing(const Values& values, const Plans& plans, Diagnostics& diagnostics) {
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
@@ -176,11 +193,10 @@ void warn_of_long_certificate(const Plans& plans, Diagnostics& diagnostics) {
 
 }  // namespace
 
-Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
+Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans, const Plans& all_plans) {
   Diagnostics diagnostics;
   TRY(refuse_second_zones(directory, plans, diagnostics));
-  const auto destroys = [](const auto& each) { return each.second->mode == plan::Mode::kDestroy; };
-  if (std::ranges::none_of(plans, destroys)) refuse_own_zone_as_existing(directory.values(), plans, diagnostics);
+  refuse_own_zone_as_existing(directory.values(), plans, diagnostics);
   warn_of_long_certificate(plans, diagnostics);
   if (public_domains(directory.values()).empty()) return diagnostics;
   std::set<std::string> own_zones;
@@ -188,10 +204,11 @@ Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
     own_zones.insert(text_at(zone, "id"));
   // Any other record in the cluster's zones is most likely of a lost state, which another check explains.
   const std::set<std::string> stored = stored_records(directory, plans);
-  const std::set<std::string> removed = removed_records(plans);
+  const std::set<std::string> removed = removed_records(all_plans);
   std::map<std::string, ZoneRecords> zones;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
-    if (!makes_an_object(*change)) continue;
+    // A record with a routing policy is the operator's, in whichever stack.
+    if (!makes_an_object(*change) || !lang::text_of(change->after, "set_identifier").empty()) continue;
     const std::string id = lang::text_of(change->after, "zone_id");
     if (id.empty() || lang::text_of(change->after, "name").empty()) continue;  // not known yet
     if (own_zones.contains(id) && !stored.contains(place_of_record(change->after))) continue;
@@ -209,6 +226,8 @@ Result<Diagnostics> review_new_names(Directory& directory, const Plans& plans) {
 Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plans) {
   Diagnostics diagnostics;
   const std::set<std::string> removed = removed_records(plans);
+  // The platform deletes the records that validate certificates together with its zone.
+  const std::set<std::string> platforms = deleted_public_zones(platform_plans(plans));
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
     const lang::Value& zone = change->before;
     if (!removes(*change) || !is_public_zone(zone) || lang::truth_of(zone, "force_destroy")) continue;
@@ -217,7 +236,7 @@ Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plan
     std::string kept;
     for (const ZoneRecord& each : records) {
       const bool is_built_in = each.name == name && (each.type == "NS" || each.type == "SOA");
-      if (is_built_in || each.validates_certificates()) continue;
+      if (is_built_in || (each.validates_certificates() && platforms.contains(id))) continue;
       if (!removed.contains(fmt::format("{} {} {}", id, each.name, each.type))) kept += each.line();
     }
     if (!kept.empty())
@@ -229,35 +248,38 @@ Result<Diagnostics> review_deleted_zones(Directory& directory, const Plans& plan
   return diagnostics;
 }
 
-Diagnostics deleted_names_warnings(const Plans& plans) {
+Diagnostics deleted_zone_warnings(const Plans& plans) {
   Diagnostics diagnostics;
-  std::set<std::string> deleted_zones;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_zone")) {
     if (!removes(*change) || !is_public_zone(change->before)) continue;
-    deleted_zones.insert(lang::text_of(change->before, "id"));
     diagnostics.warning("This plan deletes the public zone " + lang::text_of(change->before, "name"),
                         "All its names stop resolving. If a registrar or a parent zone delegates the domain to this "
                         "zone, remove the delegation first. Otherwise another AWS account may be able to take the "
                         "domain over. terrace removes only the delegation in dns_parent_zone.");
   }
+  if (!diagnostics.empty()) return diagnostics;
+  for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
+    if (change->action == plan::Action::kDelete && lang::text_of(change->before, "type") == "NS")
+      diagnostics.warning("This plan deletes the delegation of " + plain_name(lang::text_of(change->before, "name")),
+                          "All its names stop resolving, unless another zone or a registrar delegates the domain.");
+  }
+  return diagnostics;
+}
+
+Diagnostics deleted_record_warnings(const Plans& plans) {
+  Diagnostics diagnostics;
+  const std::set<std::string> deleted_zones = deleted_public_zones(plans);
   std::string addresses;
   for (const plan::ResourceChange* change : changes_of_type(plans, "aws_route53_record")) {
-    if (change->action != plan::Action::kDelete) continue;
+    if (change->action != plan::Action::kDelete || !lang::truth_of(change->before, "allow_overwrite")) continue;
     const std::string name = plain_name(lang::text_of(change->before, "name"));
-    if (lang::text_of(change->before, "type") == "NS" && deleted_zones.empty())
-      diagnostics.warning("This plan deletes the delegation of " + name,
-                          "All its names stop resolving, unless another zone or a registrar delegates the domain.");
-    if (!lang::truth_of(change->before, "allow_overwrite")) continue;
-    if (!name.starts_with('_')) {
-      addresses += "  " + name + "\n";
-      continue;
-    }
-    if (deleted_zones.contains(lang::text_of(change->before, "zone_id"))) continue;
+    if (lang::text_of(change->before, "type") == "A") addresses += "  " + name + "\n";
+    const std::string value = validation_value(change->before);
+    if (value.empty() || deleted_zones.contains(lang::text_of(change->before, "zone_id"))) continue;
     diagnostics.warning("The record that validates certificates stays in its zone",
                         fmt::format("ACM renews all of the account's certificates for {} with it. Delete it only "
                                     "if there is none:\n  {} CNAME {}",
-                                    name.substr(name.find('.') + 1), name,
-                                    change->before.attribute("records").elements()[0].as_string()));
+                                    name.substr(name.find('.') + 1), name, value));
   }
   if (!addresses.empty())
     diagnostics.warning(

@@ -102,8 +102,8 @@ Status<> add_filled_buckets(Directory& directory, const Plans& plans, std::set<s
   for (const Removed& each : removed_objects(plans, "aws_s3_bucket")) {
     if (truth_of(each.object, "force_destroy")) continue;
     const std::string bucket = text_of(each.object, "bucket");
-    if (bucket.ends_with("-cloudinit")) known.insert(bucket + "/" + kClusterLease.key);
     TRY(directory.connect());
+    known.insert(directory.bucket("cloudinit") + "/" + kClusterLease.key);
     const Contents contents =
         TRY(directory.query("Listing the bucket " + bucket, contents_of(directory.aws(), bucket, known)));
     if (contents.keys.empty()) continue;

@@ -5,15 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "cluster/edits/backup_changes.h"
-#include "cluster/edits/name_changes.h"
 #include "cluster/edits/refusals.h"
 #include "cluster/edits/uses.h"
 #include "cluster/etcd/etcd_versions.h"
 #include "cluster/fixed_values.h"
 #include "cluster/may_change.h"
-#include "cluster/node_config/check.h"
-#include "cluster/run/certificate_wait.h"
 #include "cluster/state_values.h"
 #include "lang/members.h"
 
@@ -30,58 +26,10 @@ constexpr std::array kFixedNetworks = {
     FixedNetwork{"container_network", "containers", "Docker keeps the addresses with which the swarm was formed."},
     FixedNetwork{"flannel_network", "flannel", "flannel keeps the network that is stored in etcd."}};
 
-// A network can be turned on and off, but another block would never take effect.
-Diagnostics check_networks(const Plans& plans) {
-  Diagnostics diagnostics;
-  for (const auto& [stack, plan] : plans) {
-    for (const FixedNetwork& network : kFixedNetworks) {
-      const auto variable = plan->variables.find(network.variable);
-      if (variable == plan->variables.end()) continue;
-      const lang::Value& value = variable->second.value;
-      if (!value.has_content() || value.type() != lang::Type::string()) continue;
-      const std::string before = node_setting(plan->prior_state, network.setting);
-      if (!before.empty() && before != value.as_string())
-        refuse_fixed(diagnostics, network.variable, before, value.as_string(), network.reason);
-    }
-    if (diagnostics.has_errors()) break;
-  }
-  return diagnostics;
-}
-
-Diagnostics plan_unchecked(const Error& error) {
-  Diagnostics diagnostics;
-  if (error.code == Error::kShown)
-    diagnostics.error("The plan cannot be checked", "AWS could not be read. Nothing was changed.");
-  else
-    diagnostics.error(error.message, error.detail);
-  return diagnostics;
-}
-
 Result<StoredEtcdVersion> stored_etcd_version(Directory& directory) {
   TRY(directory.connect());
   return in_step("Reading the version of etcd",
                  unless_no_bucket(TRY(directory.until_signal(read_etcd_version(*directory.cluster().bucket)))));
-}
-
-// Compares with the bucket, not with the state: another operator may have upgraded etcd.
-Diagnostics check_etcd_image(Directory& directory, const Plans& plans) {
-  Diagnostics diagnostics;
-  if (!plans.contains("etcd")) return diagnostics;
-  const plan::Plan& plan = *plans.at("etcd");
-  const auto change = std::ranges::find_if(plan.changes, [&](const plan::ResourceChange& each) {
-    return each.action != plan::Action::kNoOp && plan.resource_of(each).address.type == "aws_s3_object" &&
-           lang::text_of(each.after, "key") == kEtcdConfiguration;
-  });
-  if (change == plan.changes.end() || objects_of_type(plan.prior_state, "aws_autoscaling_group").empty())
-    return diagnostics;
-  const std::string content = lang::text_of(change->after, "content");
-  std::string image = etcd_image_in(content);
-  if (image.empty()) {  // the content is not known yet, or only Ignition can read it
-    const Result<std::string, FileError> text = directory.files.read(kEtcdImageFile);
-    image = node::image_in_environment(text ? *text : "");
-  }
-  const Result<StoredEtcdVersion> version = stored_etcd_version(directory);
-  return version.ok() ? check_image_edit(*version, image) : plan_unchecked(version.error());
 }
 
 // Returns the states of the stacks that the run leaves out.
@@ -102,7 +50,65 @@ Checked<std::map<std::string, const state::State*>> read_other_states(Directory&
   return result;
 }
 
-// Returns an error if `orders` needs several stacks, or a pause, which an apply in one stack's folder does not have.
+}  // namespace
+
+// A network can be turned on and off.
+Diagnostics check_networks(const Plans& plans) {
+  Diagnostics diagnostics;
+  for (const auto& [stack, plan] : plans) {
+    for (const FixedNetwork& network : kFixedNetworks) {
+      const auto variable = plan->variables.find(network.variable);
+      if (variable == plan->variables.end()) continue;
+      const lang::Value& value = variable->second.value;
+      if (!value.has_content() || value.type() != lang::Type::string()) continue;
+      const std::string before = node_setting(plan->prior_state, network.setting);
+      if (!before.empty() && before != value.as_string())
+        refuse_fixed(diagnostics, network.variable, before, value.as_string(), network.reason);
+    }
+    if (diagnostics.has_errors()) break;
+  }
+  return diagnostics;
+}
+
+// Compares with the bucket, not with the state: another operator may have upgraded etcd.
+Result<Diagnostics> check_etcd_image(Directory& directory, const Plans& plans) {
+  Diagnostics diagnostics;
+  if (!plans.contains("etcd")) return diagnostics;
+  const plan::Plan& plan = *plans.at("etcd");
+  const auto change = std::ranges::find_if(plan.changes, [&](const plan::ResourceChange& each) {
+    return each.action != plan::Action::kNoOp && plan.resource_of(each).address.type == "aws_s3_object" &&
+           lang::text_of(each.after, "key") == kEtcdConfiguration;
+  });
+  if (change == plan.changes.end() || objects_of_type(plan.prior_state, "aws_autoscaling_group").empty())
+    return diagnostics;
+  const std::string content = lang::text_of(change->after, "content");
+  std::string image = etcd_image_in(content);
+  if (image.empty()) {  // the content is not known yet, or only Ignition can read it
+    const Result<std::string, FileError> text = directory.files.read(kEtcdImageFile);
+    image = node::image_in_environment(text ? *text : "");
+  }
+  return check_image_edit(TRY(stored_etcd_version(directory)), image);
+}
+
+Result<Checked<StackOrders>> order_edits(Directory& directory, const Plans& plans,
+                                         const std::vector<std::string>& selected) {
+  const bool concerns_nodes = any_change(plans, may_concern_nodes);
+  const auto is_removal = [](const plan::Plan&, const plan::ResourceChange& change) { return removes(change); };
+  if (!concerns_nodes && !any_change(plans, is_removal)) return Checked<StackOrders>();
+  const auto others = read_other_states(directory, selected);
+  if (others.diagnostics.has_errors()) return Checked<StackOrders>{{}, others.diagnostics};
+  const std::vector<StackObject> objects = stack_objects(plans, others.value);
+  std::vector<Use> uses;
+  if (concerns_nodes) {
+    const std::vector<Group> groups = TRY(directory.groups());
+    uses = uses_by_nodes(objects, groups);
+  }
+  std::ranges::move(uses_by_objects(objects, directory.stacks()), std::back_inserter(uses));
+  Ordering ordering = order_stacks(plans, directory.stacks().order(), uses);
+  return Checked<StackOrders>{std::move(ordering.orders),
+                              refuse_conflicts(directory.stacks(), plans, objects, ordering.conflicts)};
+}
+
 Diagnostics refuse_order(const StackOrders& orders, const std::string& stack) {
   Diagnostics diagnostics;
   if (orders.contains(stack) && orders.at(stack).deletes_last) {
@@ -112,70 +118,6 @@ Diagnostics refuse_order(const StackOrders& orders, const std::string& stack) {
                                   stack));
   }
   return diagnostics;
-}
-
-}  // namespace
-
-Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const std::vector<std::string>& selected) {
-  Diagnostics diagnostics = check_networks(plans);
-  diagnostics.append(refuse_renamed_database(plans));
-  diagnostics.append(refuse_backup_region(directory, plans));
-  diagnostics.append(refuse_storage_change(directory.stacks(), plans));
-  diagnostics.append(node_config::check_plans(directory.files, directory.stacks(), plans));
-  if (!diagnostics.has_errors()) diagnostics.append(check_etcd_image(directory, plans));
-  if (!diagnostics.has_errors()) {
-    const Result<Diagnostics> names = review_new_names(directory, plans);
-    // The warnings come with those about data.
-    if (!names.ok() || names->has_errors()) diagnostics.append(names.ok() ? *names : plan_unchecked(names.error()));
-  }
-  // The stack https asks ACM in the midst of its apply.
-  if (plans.contains("https") && !steps_before_certificate_wait(*plans.at("https")).empty()) {
-    if (const Status<> connected = directory.connect(); !connected.ok())
-      diagnostics.append(plan_unchecked(connected.error()));
-  }
-  const bool concerns_nodes = any_change(plans, may_concern_nodes);
-  const auto is_removal = [](const plan::Plan&, const plan::ResourceChange& change) { return removes(change); };
-  if (diagnostics.has_errors() || (!concerns_nodes && !any_change(plans, is_removal))) return {{}, diagnostics};
-  const auto others = read_other_states(directory, selected);
-  if (others.diagnostics.has_errors()) return {{}, others.diagnostics};
-  const std::vector<StackObject> objects = stack_objects(plans, others.value);
-  std::vector<Use> uses;
-  if (concerns_nodes) {
-    const Result<std::vector<Group>> groups = directory.groups();
-    if (!groups.ok()) return {{}, plan_unchecked(groups.error())};
-    uses = uses_by_nodes(objects, *groups);
-  }
-  std::ranges::move(uses_by_objects(objects, directory.stacks()), std::back_inserter(uses));
-  Ordering ordering = order_stacks(plans, directory.stacks().order(), uses);
-  diagnostics.append(refuse_conflicts(directory.stacks(), plans, objects, ordering.conflicts));
-  if (!diagnostics.has_errors()) diagnostics.append(check_deletions(directory, plans));
-  return {std::move(ordering.orders), diagnostics};
-}
-
-Diagnostics check_deletions(Directory& directory, const Plans& plans) {
-  const Result<Diagnostics> zones = review_deleted_zones(directory, plans);
-  return zones.ok() ? *zones : plan_unchecked(zones.error());
-}
-
-Diagnostics recheck_zones(Directory& directory, const Plans& plans) {
-  const Result<Diagnostics> names = review_new_names(directory, plans);
-  if (!names.ok()) return plan_unchecked(names.error());
-  return names->has_errors() ? *names : check_deletions(directory, plans);
-}
-
-Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan) {
-  Values values = directory.values();
-  for (const auto& [name, variable] : plan.variables) values.all[name] = variable.value;
-  values.name = values.text("cluster_name");
-  values.region = values.text("region");
-  values.profile = values.text("profile");
-  Diagnostics diagnostics = check_identity(directory, values);
-  if (!diagnostics.has_errors() && plan.mode == plan::Mode::kDestroy)
-    return check_deletions(directory, {{stack, &plan}});
-  if (diagnostics.has_errors() || plan.mode != plan::Mode::kNormal) return diagnostics;
-  Checked<StackOrders> orders = order_edits(directory, {{stack, &plan}}, {stack});
-  if (!orders.diagnostics.has_errors()) orders.diagnostics.append(refuse_order(orders.value, stack));
-  return orders.diagnostics;
 }
 
 }  // namespace terrace::cluster

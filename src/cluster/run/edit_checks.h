@@ -1,4 +1,4 @@
-// Refuses edits that would break a running cluster, before anything changes.
+// Checks of edits that would break a running cluster. guards.cpp says when each runs.
 #pragma once
 
 #include <string>
@@ -10,17 +10,18 @@
 
 namespace terrace::cluster {
 
+// Returns an error if the plans move a network to another block, which would never take effect.
+Diagnostics check_networks(const Plans& plans);
+
+// Returns an error if the plans give etcd another minor version than it runs.
+Result<Diagnostics> check_etcd_image(Directory& directory, const Plans& plans);
+
 // Finds the objects that `plans` remove while another stack or a running node uses them. Returns the order that makes
 // this safe, or an error. `selected` are the stacks of the run, including those whose plan failed.
-Checked<StackOrders> order_edits(Directory& directory, const Plans& plans, const std::vector<std::string>& selected);
+Result<Checked<StackOrders>> order_edits(Directory& directory, const Plans& plans,
+                                         const std::vector<std::string>& selected);
 
-// The same for an apply in the folder of a stack, whose plan has its own values.
-Diagnostics check_stack_edit(Directory& directory, const std::string& stack, const plan::Plan& plan);
-
-// Returns errors for deletions that AWS would refuse. order_edits() includes them.
-Diagnostics check_deletions(Directory& directory, const Plans& plans);
-
-// Repeats the checks of public zones, which others may have changed while a question was open. Returns only errors.
-Diagnostics recheck_zones(Directory& directory, const Plans& plans);
+// Returns an error if `orders` needs a pause, which an apply in one stack's folder does not have.
+Diagnostics refuse_order(const StackOrders& orders, const std::string& stack);
 
 }  // namespace terrace::cluster

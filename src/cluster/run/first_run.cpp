@@ -88,18 +88,26 @@ Status<> FirstRun::before_plan() {
   if (std::ranges::count(names_, "etcd") == 0 || begun.contains("etcd")) return {};
   const Values& values = directory_.values();
   if (options_.creates_key && values.text("ssh_public_key").empty() &&
-      !directory_.files.exists(key_path(values.name) + ".pub"))
+      !directory_.files.exists(key_path(values.name) + ".pub")) {
+    has_new_key_ = !directory_.files.exists(key_path(values.name));
     TRY(write_ssh_key(directory_));
+  }
   has_secrets_to_publish_ = true;
-  // Later, the run holds the cluster's lock, which is in a bucket of this stack.
-  return directory_.was_created("s3") ? after_approval() : Status<>();
+  return {};
 }
 
-Status<> FirstRun::after_approval() {
+Status<> FirstRun::after_approval(ClusterLock* lock) {
   if (!std::exchange(has_secrets_to_publish_, false)) return {};
   if (options_.creates_certificates)
-    TRY(ClusterCertificates(directory_, [this](bool is_new) { return passphrase(is_new); }).create());
+    TRY(ClusterCertificates(
+            directory_, [this](bool is_new) { return passphrase(is_new); }, lock)
+            .create());
   return options_.creates_key ? import_ssh_key(directory_) : Status<>();
+}
+
+void FirstRun::close() {
+  if (has_secrets_to_publish_ && has_new_key_ && directory_.reporter.check_interrupt().ok())
+    discard_ssh_key(directory_);
 }
 
 Result<std::string> FirstRun::passphrase(bool is_new) {

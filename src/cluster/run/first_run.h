@@ -29,9 +29,12 @@ class FirstRun {
   FirstRun(Directory& directory, std::vector<std::string> names, Options options,
            ClusterCertificates::AskPassphrase ask);
 
-  // Changes nothing in AWS, unless the cluster has begun to exist.
+  // Changes nothing in AWS. It writes the SSH key of a new cluster to keys/, because the plan reads it.
   Status<> before_plan();
-  Status<> after_approval();
+  // `lock` is the cluster's, or null if the run has not taken it.
+  Status<> after_approval(ClusterLock* lock);
+  // Deletes a new SSH key again, if nothing was approved.
+  void close();
 
  private:
   Status<> check_account();
@@ -42,6 +45,7 @@ class FirstRun {
   Options options_;
   ClusterCertificates::AskPassphrase ask_;
   bool has_secrets_to_publish_ = false;
+  bool has_new_key_ = false;
 };
 
 // Returns what only the operator can do, each as sentences and indented records. The states are those of these stacks.

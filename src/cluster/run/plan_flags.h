@@ -20,9 +20,12 @@ struct PlanFlags {
   bool only = false;
   int64_t plan_time_s = 0;  // what plantimestamp() says, in seconds since 1970; 0 for now
 
+  plan::Mode mode() const {
+    return destroy ? plan::Mode::kDestroy : refresh_only ? plan::Mode::kRefreshOnly : plan::Mode::kNormal;
+  }
   plan::PlanOptions plan_options() const {
     plan::PlanOptions options;
-    options.mode = destroy ? plan::Mode::kDestroy : refresh_only ? plan::Mode::kRefreshOnly : plan::Mode::kNormal;
+    options.mode = mode();
     options.refresh = refresh;
     options.targets = targets;
     options.excludes = excludes;

@@ -9,10 +9,9 @@
 #include <vector>
 #include "apply/apply.h"
 #include "cluster/cluster_directory.h"
-#include "cluster/cluster_lock.h"
-#include "cluster/edits/data_loss.h"
 #include "cluster/edits/stack_order.h"
 #include "cluster/plans.h"
+#include "cluster/run/gate.h"
 #include "cluster/run/plan_flags.h"
 #include "providers/terraform_provider.h"
 
@@ -53,7 +52,8 @@ class StacksRun : public providers::SiblingOutputs {
   // Lets go of the states' locks.
   virtual void close() = 0;
 
-  // Returns the errors if the edits would break the running cluster. Some values are refused before any stack is
+  Gate& gate() { return gate_; }
+  // Returns what the guards say of the values and the plans. Some values are refused before any stack is
   // planned; plan_of() then returns null, and plan_errors() nothing.
   const Diagnostics& refusal() const { return refusal_; }
   bool has_changes() const;
@@ -65,8 +65,9 @@ class StacksRun : public providers::SiblingOutputs {
   Task<std::optional<lang::Value>> outputs_for(std::string state) override;
 
  protected:
-  // Both outlive the run.
-  StacksRun(Directory& directory, const PlanFlags& flags) : directory_(directory), plan_flags_(flags) {}
+  // `directory` and `flags` outlive the run.
+  StacksRun(Directory& directory, const PlanFlags& flags, Intent intent)
+      : gate_(directory, std::move(intent)), directory_(directory), plan_flags_(flags) {}
 
   virtual std::unique_ptr<apply::Operation> make_operation(const std::string& name) = 0;
   virtual void tell(const std::string& name, const Diagnostics& diagnostics) = 0;
@@ -80,10 +81,9 @@ class StacksRun : public providers::SiblingOutputs {
   // Returns false if a value is refused.
   bool begin_planning();
   Task<bool> plan_all(const char* operation);
-  // Sets refusal_, and the order of each stack's steps.
-  void check_edits();
-  // Applies every stack when those it needs are done; what does not need a failed one goes on. `lock` may be null.
-  Task<void> apply_all(apply::Interrupt& interrupt, ClusterLock* lock);
+  // Applies every stack when those it needs are done; what does not need a failed one goes on. `passed` has the
+  // lock, the order of the steps, and the losses that the operator has approved.
+  Task<void> apply_all(apply::Interrupt& interrupt, Gate& passed);
   Task<bool> close_all();
 
   std::vector<std::string> selected_;
@@ -92,7 +92,7 @@ class StacksRun : public providers::SiblingOutputs {
   Diagnostics refusal_;
   bool is_saved_plan_ = false;
   Duration dns_timeout_{0};  // how long the stack https waits for the operator's records
-  Losses losses_;            // that the operator has approved
+  Gate gate_;
 
  private:
   Task<void> plan_one(std::string name, std::string operation);
@@ -116,7 +116,7 @@ class StacksRun : public providers::SiblingOutputs {
   Directory& directory_;
   const PlanFlags& plan_flags_;
   apply::Interrupt* interrupt_ = nullptr;  // set by the apply
-  ClusterLock* lock_ = nullptr;
+  Gate* passed_ = nullptr;
 };
 
 }  // namespace terrace::cluster

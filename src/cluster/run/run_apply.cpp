@@ -43,9 +43,10 @@ std::vector<std::string> StacksRun::waits_for(const std::string& name) const {
   return before;
 }
 
-Task<void> StacksRun::apply_all(apply::Interrupt& interrupt, ClusterLock* lock) {
+Task<void> StacksRun::apply_all(apply::Interrupt& interrupt, Gate& passed) {
   interrupt_ = &interrupt;
-  lock_ = lock;
+  passed_ = &passed;
+  for (const auto& [name, order] : passed.findings().orders) runs_.at(name)->order = order;
   const std::vector<std::string> users_first(selected_.rbegin(), selected_.rend());
   for (const std::string& name : users_first) co_await delete_first(name);
   TaskGroup group(directory_.loop);
@@ -92,8 +93,9 @@ Task<void> StacksRun::apply_one(std::string name) {
     if (blocked.empty() && runs_.at(other)->not_applied) blocked = other;
   }
   // The timer of the renewals stands still while a laptop sleeps.
+  ClusterLock* lock = passed_->lock();
   Status<> locked;
-  if (lock_ != nullptr && !interrupt_->requested) locked = co_await lock_->renew_in_task();
+  if (lock != nullptr && !interrupt_->requested) locked = co_await lock->renew_in_task();
   std::string reason;
   if (interrupt_->requested)
     reason = "interrupted";
@@ -110,8 +112,8 @@ Task<void> StacksRun::apply_one(std::string name) {
     on_begun(name);
     // The lock would keep its own bucket from being deleted.
     const bool deletes_lock =
-        lock_ != nullptr && destroys_bucket({{name, plan_of(name)}}, directory_.bucket("cloudinit"));
-    if (deletes_lock) co_await lock_->release_in_task();
+        lock != nullptr && destroys_bucket({{name, plan_of(name)}}, directory_.bucket("cloudinit"));
+    if (deletes_lock) co_await lock->release_in_task();
     bool applied = co_await apply_stack(name, run);
     run.not_applied = !applied;
   }
@@ -154,8 +156,9 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     bool as_shown = co_await plan_again(name, run);
     if (!as_shown) co_return false;
   }
-  if (!losses_.exposed.empty() && !shrinking_groups({{name, plan_of(name)}}).empty()) {
-    const Status<> checked = co_await check_termination(*directory_.cluster().bucket, losses_, losses_.exposed);
+  const Losses& losses = passed_->findings().losses;
+  if (!losses.exposed.empty() && !shrinking_groups({{name, plan_of(name)}}).empty()) {
+    const Status<> checked = co_await check_termination(*directory_.cluster().bucket, losses, losses.exposed);
     if (!checked.ok()) {
       run.outcome = "not started. ";
       run.outcome_errors.error(checked.error().message, checked.error().detail);

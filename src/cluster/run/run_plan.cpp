@@ -6,9 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/own_process.h"
-#include "cluster/may_change.h"
 #include "cluster/node_config/check.h"
-#include "cluster/run/edit_checks.h"
 #include "cluster/run/run.h"
 #include "plan/configured.h"
 
@@ -33,7 +31,7 @@ lang::Value outputs_to_store(const plan::Plan& plan) {
 
 bool StacksRun::begin_planning() {
   for (const std::string& name : selected_) runs_.emplace(name, std::make_unique<StackRun>(directory_.loop));
-  refusal_ = check_identity(directory_, directory_.values());
+  refusal_ = gate_.review_values();
   return !refusal_.has_errors();
 }
 
@@ -41,15 +39,6 @@ bool StacksRun::has_changes() const {
   return std::ranges::any_of(runs_, [](const auto& each) {
     return each.second->made && plan::has_changes(each.second->operation->run().plan());
   });
-}
-
-void StacksRun::check_edits() {
-  const bool is_whole = plans().size() == selected_.size();  // a failed plan would leave its records out
-  if (plan_flags_.destroy && is_whole) refusal_ = check_deletions(directory_, plans());
-  if (plan_flags_.destroy || plan_flags_.refresh_only) return;
-  Checked<StackOrders> orders = order_edits(directory_, plans(), selected_);
-  refusal_ = std::move(orders.diagnostics);
-  for (auto& [name, order] : orders.value) runs_.at(name)->order = std::move(order);
 }
 
 Plans StacksRun::plans() const {

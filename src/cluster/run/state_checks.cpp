@@ -8,7 +8,6 @@
 #include "aws/provider/values.h"
 #include "base/age.h"
 #include "base/text.h"
-#include "cluster/states/erased_states.h"
 #include "cluster/states/moved_states.h"
 #include "cluster/states/strays.h"
 
@@ -102,16 +101,6 @@ Diagnostics check_states_are_shared(const Directory& directory, const std::vecto
     diagnostics.add(std::move(diagnostic));
   }
   return diagnostics;
-}
-
-Status<> check_state_places(Directory& directory, const std::vector<std::string>& selected, bool destroys) {
-  if (destroys) {
-    TRY(require_current_states(directory));
-    return require_no_erased_states(directory, selected);
-  }
-  if (const std::optional<MovedStates> moved = find_moved_states(directory, MoveSearch::kDefaultBucket))
-    warn_of(directory.reporter, *moved);
-  return {};
 }
 
 Result<Diagnostics> check_for_duplicates(Directory& directory, const Plans& plans) {

@@ -9,9 +9,6 @@
 
 namespace terrace::cluster {
 
-// Runs before the stacks `selected` are planned.
-Status<> check_state_places(Directory& directory, const std::vector<std::string>& selected, bool destroys);
-
 // Returns whether the operators share the cluster's states.
 bool has_shared_states(const stacks::StackGraph& stacks);
 bool has_local_state(const stacks::Stack& stack);

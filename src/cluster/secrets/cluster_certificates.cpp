@@ -61,7 +61,10 @@ Status<> ClusterCertificates::check_stored() const {
 Status<> ClusterCertificates::begin_change(const std::string& command) {
   TRY(may_change(directory_));
   TRY(take_folder());
-  TRY(lock_.emplace(cluster(), directory_.reporter).acquire(command));
+  if (lock_ == nullptr) {
+    lock_ = &own_lock_.emplace(cluster(), directory_.reporter);
+    TRY(lock_->acquire(command));
+  }
   return read_published();
 }
 

@@ -21,8 +21,9 @@ class ClusterCertificates {
   // Asks for the passphrase of the CA keys. A new one is entered twice.
   using AskPassphrase = std::function<Result<std::string>(bool is_new)>;
 
-  explicit ClusterCertificates(Directory& directory, AskPassphrase ask = {})
-      : directory_(directory), ask_(std::move(ask)) {}
+  // Without `lock`, each change takes the cluster's lock itself.
+  explicit ClusterCertificates(Directory& directory, AskPassphrase ask = {}, ClusterLock* lock = nullptr)
+      : directory_(directory), ask_(std::move(ask)), lock_(lock) {}
 
   // Reads certs/, the stored copy and the published CA.
   Status<> read();
@@ -67,7 +68,8 @@ class ClusterCertificates {
   Directory& directory_;
   AskPassphrase ask_;
   std::unique_ptr<FileLock> folder_lock_;
-  std::optional<ClusterLock> lock_;
+  std::optional<ClusterLock> own_lock_;
+  ClusterLock* lock_;
   std::optional<Certificates> certificates_;
   LocalCertificates local_;
   std::optional<StoredCertificates> stored_;

@@ -167,6 +167,15 @@ Status<> import_ssh_key(Directory& directory) {
   return {};
 }
 
+void discard_ssh_key(Directory& directory) {
+  const Result<KeyPlaces> places = find_ssh_key(directory);
+  if (!places.ok() || places->pair || places->stored) return;
+  const std::string path = key_path(directory.values().name);
+  if (!directory.files.remove(path + ".pub") || !directory.files.remove(path)) return;
+  (void)directory.files.remove(directory_of(path));  // it stays if it has other files
+  directory.reporter.say(fmt::format("Deleted the unused key {} again.", path));
+}
+
 Status<> delete_ssh_key(Directory& directory, Consent consent) {
   TRY(may_change(directory));
   const Cluster& cluster = directory.cluster();

@@ -29,6 +29,8 @@ Result<KeyPlaces> create_ssh_key(Directory& directory);
 // The two halves of that for `terrace up`, which stores the key itself. The first only writes to keys/.
 Status<> write_ssh_key(Directory& directory);
 Status<> import_ssh_key(Directory& directory);
+// Undoes write_ssh_key(), unless AWS may have the key: another run may have used it meanwhile.
+void discard_ssh_key(Directory& directory);
 Status<> delete_ssh_key(Directory& directory, Consent consent);
 Status<> add_ssh_key_to_agent(Directory& directory);
 Status<> fetch_ssh_key(Directory& directory);

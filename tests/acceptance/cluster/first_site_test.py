@@ -160,6 +160,17 @@ class Up(Case):
         self.client("cloudtrail").delete_trail(Name="harbor")
         self.terrace("plan", "-detailed-exitcode", expect=2)
 
+    def test_a_declined_run_changes_nothing_in_a_cluster_that_has_begun(self) -> None:
+        self.new("-app=shop")
+        self.terrace("up", "-auto-approve", "s3")
+        self.assertEqual(self.on_terminal("up", "etcd", steps=[(APPROVAL, "no\n")])[0], 1)
+        self.assertEqual(self.client("ec2").describe_key_pairs()["KeyPairs"], [])
+        self.assertEqual(self.client("ssm").describe_parameters()["Parameters"], [])
+        self.assertEqual([*self.directory.glob("keys/*"), *self.directory.glob("certs/*")], [])
+        self.terrace("up", "-auto-approve", "etcd")
+        for command in ("keys", "exists"), ("certs", "show"):
+            self.terrace(*command)
+
     def test_the_checks_come_first(self) -> None:
         self.new("-app=shop")
         self.client("ecr").create_repository(repositoryName="harbor/shop")
@@ -253,6 +264,28 @@ class Listing(Case):
         self.assertEqual(self.values()["applications"], "{ blog = {}, shop = { database = true } }")
         self.terrace("plan", "-detailed-exitcode")
         self.assertEqual(len(self.client("rds").describe_db_instances()["DBInstances"]), 1)
+
+        # This checkout lacks a colleague's edit, which is applied.
+        wiki = self.project("wiki", environment={"URL": "secret://database_url"})
+        policy = '{ actions = ["sqs:SendMessage"], resources = ["*"] }'
+        listed = self.values()
+        for stack, edit, undone in [
+            ("rds", "rds_backup_days=30", "aws_db_instance"),
+            ("applications", "applications={ blog = { host_access = true }, shop = { database = true } }", "settings"),
+            (
+                "applications",
+                f"applications={{ blog = {{ policy = [{policy}] }}, shop = {{ database = true }} }}",
+                "own",
+            ),
+        ]:
+            self.terrace("up", "-auto-approve", "-only", f"-var={edit}", stack)
+            states = [path.read_text() for path in self.directory.glob("stacks/*/terraform.tfstate")]
+            error = self.terrace(*deploy, "-auto-approve", wiki, expect=1).partition("Error:")[2]
+            self.assertRegex(error, rf"{stack}: \S*{undone}")
+            self.assertEqual([path.read_text() for path in self.directory.glob("stacks/*/terraform.tfstate")], states)
+            self.assertEqual(self.values(), listed)
+        self.terrace("up", "-auto-approve")
+        self.terrace(*deploy, "-auto-approve", wiki)
 
 
 if __name__ == "__main__":

@@ -54,7 +54,9 @@ class Volumes(cluster.AppliedCase):
         self.cluster.set("worker_instance_type", '"t3.small"')
         self.assertIn("needs -allow-data-loss", self.terrace("up", "-auto-approve", "-roll", "worker", expect=1))
         self.terrace("plan", "-detailed-exitcode", "-only", "worker", expect=2)  # the refusal came before the apply
-        self.assertIn("Roll cancelled", self.answer("harbor\nyes", "up", "-roll", "-only", "worker").stderr)
+        declined = self.answer("harbor\nyes", "up", "-roll", "-only", "worker").stderr
+        self.assertIn("Roll cancelled", declined)
+        self.assertNotIn("Nothing was changed", declined)  # the stack was applied
         self.assertEqual(self.workers(), [self.worker])
         self.assertEqual(self.answer("harbor", "roll", "worker").returncode, 0)
         self.assertNotIn(self.worker, self.workers())

@@ -313,7 +313,7 @@ Task<bool> has_new_owner(Context& c, const Json& attributes, const std::string& 
 // ACM has one record for all of an account's certificates of a name, in any region.
 bool is_shared_validation(const Context& c) {
   return c.backend.shares_public_zones && flag_at(c.prior, "allow_overwrite") &&
-         text_at(c.prior, "name").starts_with('_');
+         is_acm_validation(text_at(c.prior, "type"), list_at(c.prior, "records").dump());
 }
 
 Task<bool> read(Context& c) {

@@ -33,6 +33,7 @@ Status<> offer_listing(Context& context, cluster::Directory& directory, const cl
   if (!values) return Failure{missing.error};
   RunFlags flags;
   flags.is_up = true;
+  flags.listed_app = missing.app;
   flags.consent.auto_approve = is_approved;
   directory.reporter.say(missing.reason + (values->empty() ? "" : " With this plan, cluster.tfvars gets:"));
   for (const auto& [name, expression] : *values) {

@@ -37,7 +37,9 @@ int run_database_command(Context& context, const DatabaseFlags& flags, const Arg
     engine = TRY(cluster::choose_engine(directory.values(), rest.empty() ? "" : rest[0]));
     region = directory.values().region;
     if (flags.restores) TRY(cluster::restore_server(directory, engine, flags.time, flags.is_approved));
+    context.has_changed = flags.restores;
     old = TRY(cluster::adopt_server(directory, engine));
+    context.has_changed = true;
     for (const cluster::ListedEntry& each : cluster::listed_entries(directory.values())) {
       if (each.has_database && engine == "postgres") apps.push_back(each.name);
     }

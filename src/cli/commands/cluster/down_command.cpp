@@ -3,7 +3,6 @@
 #include <set>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <filesystem>
 
 #include "apply/directory_view.h"
@@ -17,7 +16,6 @@
 #include "cluster/edits/protections.h"
 #include "cluster/run/folderless_states.h"
 #include "cluster/run/local_files.h"
-#include "cluster/run/state_checks.h"
 #include "cluster/secrets/backup_passwords.h"
 
 namespace terrace::cli {
@@ -26,8 +24,8 @@ namespace {
 
 class Down {
  public:
-  Down(Context& context, RunFlags flags, bool force)
-      : context_(context), flags_(std::move(flags)), force_(force), signals_(context), access_(context) {}
+  Down(Context& context, RunFlags flags)
+      : context_(context), flags_(std::move(flags)), signals_(context), access_(context) {}
 
   int run(const Arguments& names, Listing listing) {
     const int code = take_down(names, listing);
@@ -41,98 +39,79 @@ class Down {
 
  private:
   // "all" does not include a bucket with backups. A saved plan has shown its stacks.
-  Result<bool> has_backups_to_keep(const ClusterRun& run) {
+  Result<bool> has_backups_to_keep(const ClusterRun& run, const Arguments& names) {
     const std::string stack = cluster::kBackupsStack;
-    if (flags_.saved != nullptr || std::ranges::count(names_, stack) > 0 ||
+    if (flags_.saved != nullptr || std::ranges::count(names, stack) > 0 ||
         std::ranges::count(run.selected(), stack) == 0 || !access_.was_created(stack))
       return false;
     return cluster::has_backups(access_);
   }
 
   int take_down(const Arguments& names, Listing listing) {
-    names_ = names.empty() ? Arguments{"all"} : names;
-    std::vector<cluster::Protection> protections;
-    std::set<std::string> approved;
-    {
-      ClusterRun shown(context_, access_, flags_);
-      if (!choose_stacks(context_, access_, shown, flags_, names) || !context_.check(access_.check_session_lock()))
-        return 1;
-      const Result<bool> keeps_backups = has_backups_to_keep(shown);
-      if (!shown.check(keeps_backups.ok() ? Status<>() : Failure{keeps_backups.error()})) return 1;
-      keeps_backups_ = *keeps_backups;
-      if (keeps_backups_) shown.leave_out(cluster::kBackupsStack);
-      if (!flags_.json) context_.show(cluster::check_states_are_shared(access_, shown.selected(), Severity::kWarning));
-      if (!shown.lock_before_plan(lock_, running_command())) return 1;
-      shown.plan("OperationTypeApply");
-      int code = shown.show_plans(listing);
-      const bool has_changes = code == 0 && shown.has_changes();
-      if (has_changes && (!shown.lock_cluster(lock_, running_command()) || !approve_all(shown, protections))) code = 1;
-      const bool applies = has_changes || (listing == Listing::kFull && !shown.selected().empty());
-      if (code == 0 && protections.empty() && applies) code = shown.apply(signals_, lock_);
-      approved = destroyed_by(shown);
-      shown.close();
-      if (code != 0 || protections.empty()) return code;
-    }
-    const auto lock_timeout = flags_.lock ? std::optional(flags_.lock_timeout) : std::nullopt;
-    if (!context_.check(cluster::remove_protections(access_, protections, lock_timeout))) return 1;
-    // Plan again, now that the protections are removed.
-    ClusterRun again(context_, access_, flags_);
-    if (!again.find(names, true)) return 1;
-    if (keeps_backups_) again.leave_out(cluster::kBackupsStack);
-    again.inherit_approval();
-    again.plan("OperationTypeApply");
-    const std::set<std::string> now = destroyed_by(again);
-    int code = 1;
-    if (again.plans().size() < again.selected().size())
-      for (const std::string& name : again.selected()) context_.show(again.plan_errors(name));
-    else if (std::includes(approved.begin(), approved.end(), now.begin(), now.end()))
-      code = again.apply(signals_, lock_);
-    else
-      context_.fail("The plan has changed",
-                    "More objects would be destroyed now than were shown. Nothing was destroyed. To see the new plan, "
-                    "run the same command again.");
-    again.close();
+    ClusterRun shown(context_, access_, flags_);
+    if (!choose_stacks(context_, access_, shown, flags_, names) || !shown.open_gate(running_command(), names)) return 1;
+    const Result<bool> keeps_backups = has_backups_to_keep(shown, names);
+    if (!shown.check(keeps_backups.ok() ? Status<>() : Failure{keeps_backups.error()})) return 1;
+    keeps_backups_ = *keeps_backups;
+    if (keeps_backups_) shown.leave_out(cluster::kBackupsStack);
+    shown.plan("OperationTypeApply");
+    int code = shown.show_plans(listing);
+    if (code == 0 && shown.has_work(listing))
+      code = shown.pass_gate([&] { return destroy(shown, names); }, [&] { return ask(shown); });
+    shown.close();
     return code;
   }
 
-  // Lists the protected objects and asks for approval. Returns false unless the user approves.
-  bool approve_all(ClusterRun& shown, std::vector<cluster::Protection>& protections) {
-    if (!context_.check(access_.connect())) return false;
-    const cluster::Plans plans = shown.plans();
-    const std::set<std::string> copies = cluster::stored_copies(access_, plans);
-    Result<std::vector<cluster::Protection>> found = cluster::find_protections(access_, plans, copies);
-    if (!found) return shown.check(Failure{found.error()});
-    std::vector<cluster::Protection> shared, refused;
-    for (cluster::Protection& each : *found) {
-      using enum cluster::Protection::Kind;
-      const bool is_shared = each.kind == kShared;
-      // A saved plan allows no other plan, and so no object less.
-      if (each.kind == kFlag || each.kind == kInUse || (is_shared && flags_.saved != nullptr))
-        refused.push_back(std::move(each));
-      else if (is_shared)
-        shared.push_back(std::move(each));
-      else
-        protections.push_back(std::move(each));
-    }
-    if (!shown.check(cluster::refuse_protected(refused))) return false;
-    if (!access_.values().flag("buckets_force_destroy"))
-      std::ranges::move(cluster::application_records(plans), std::back_inserter(protections));
-    if (!protections.empty() && !force_ && flags_.consent.auto_approve) return reject(shown, protections);
-    snapshots_ = cluster::final_snapshots(plans);
-    if (!flags_.json && !protections.empty())
-      context_.print("\nThese objects are protected from deletion:\n" + cluster::protection_lines(protections));
+  // Lists the protected objects and asks for approval.
+  Status<> ask(ClusterRun& shown) {
+    const cluster::GuardFindings& found = shown.gate().findings();
+    snapshots_ = cluster::final_snapshots(shown.plans());
+    if (!flags_.json && !found.protections.empty())
+      context_.print("\nThese objects are protected from deletion:\n" + cluster::protection_lines(found.protections));
     if (!flags_.json) print_snapshots(snapshots_);
-    if (!shared.empty())
+    if (!found.shared.empty())
       access_.reporter.caution("Others in the account use these objects. They stay in AWS, and in no state:\n" +
-                               cluster::protection_lines(shared));
-    if (!shown.approved()) return false;
+                               cluster::protection_lines(found.shared));
+    TRY(shown.ask_for_approval());
     const cluster::Question question{
         "Destroy", "Do you want to destroy the protected objects and everything in them?",
         "This removes the databases' deletion protection and deletes all objects in the buckets, in all "
         "versions, and the applications' images and logs."};
-    if (!protections.empty() && !force_ && !access_.reporter.confirm(question).ok()) return reject(shown, protections);
-    std::ranges::move(shared, std::back_inserter(protections));
-    return shown.may_still_apply(lock_) && context_.check(cluster::remove_stored_copies(access_, copies));
+    if (found.protections.empty() || flags_.force || access_.reporter.confirm(question).ok()) return {};
+    return cluster::needs_force(access_.stacks(), shown.gate().change(), found.protections);
+  }
+
+  Status<> destroy(ClusterRun& shown, const Arguments& names) {
+    cluster::Gate& gate = shown.gate();
+    std::vector<cluster::Protection> lifted = gate.findings().protections;
+    std::ranges::copy(gate.findings().shared, std::back_inserter(lifted));
+    if (!gate.findings().copies.empty()) TRY(cluster::remove_stored_copies(access_, gate.findings().copies));
+    if (lifted.empty()) return shown.apply(signals_, gate);
+    const std::set<std::string> approved = destroyed_by(shown);
+    shown.close();
+    context_.has_changed = true;
+    TRY(cluster::remove_protections(access_, lifted, flags_.lock ? std::optional(flags_.lock_timeout) : std::nullopt));
+    // Plan again, now that the protections are removed.
+    ClusterRun again(context_, access_, flags_);
+    TRY(cluster::shown_unless(again.find(names, true)));
+    if (keeps_backups_) again.leave_out(cluster::kBackupsStack);
+    again.plan("OperationTypeApply");
+    Status<> done = require_approved(again, approved);
+    if (done.ok()) done = again.apply(signals_, gate);
+    again.close();
+    return done;
+  }
+
+  Status<> require_approved(const ClusterRun& again, const std::set<std::string>& approved) const {
+    if (again.refusal().has_errors()) return access_.reporter.check(again.refusal());
+    if (again.plans().size() < again.selected().size()) {
+      for (const std::string& name : again.selected()) context_.show(again.plan_errors(name));
+      return cluster::shown_unless(false);
+    }
+    if (std::ranges::includes(approved, destroyed_by(again))) return {};
+    return cluster::refuse("The plan has changed",
+                           "More objects would be destroyed now than were shown. The protections are removed, but "
+                           "nothing was destroyed. To see the new plan, run the same command again.");
   }
 
   static std::set<std::string> destroyed_by(const ClusterRun& run) {
@@ -153,36 +132,11 @@ class Down {
                                  access_.values().region, name));
   }
 
-  // Prints the error about protected objects and returns false.
-  bool reject(const ClusterRun& shown, const std::vector<cluster::Protection>& protections) const {
-    // A protected object keeps its stack, and all stacks that this stack depends on.
-    std::set<std::string> stays;
-    for (const cluster::Protection& each : protections) keep(each.stack, stays);
-    std::vector<std::string> free;
-    for (const std::string& name : shown.selected()) {
-      if (!stays.contains(name)) free.push_back(name);
-    }
-    context_.fail(
-        "Some objects are protected from deletion",
-        fmt::format("{}\nNothing was changed. To destroy them and everything in them, run: terrace down -force {}{}",
-                    cluster::protection_lines(protections), fmt::join(names_, " "),
-                    free.empty() ? "" : fmt::format("\nTo keep them, run: terrace down {}", fmt::join(free, " "))));
-    return false;
-  }
-
-  void keep(const std::string& stack, std::set<std::string>& stays) const {
-    if (!stays.insert(stack).second) return;
-    for (const std::string& needed : access_.stacks().at(stack).needs) keep(needed, stays);
-  }
-
   Context& context_;
   RunFlags flags_;
-  bool force_;
   Signals signals_;
   ClusterAccess access_;
-  std::optional<cluster::ClusterLock> lock_;
   bool keeps_backups_ = false;
-  Arguments names_;  // as given on the command line
   std::vector<std::string> snapshots_;
 };
 
@@ -226,25 +180,23 @@ int with_folderless_stacks(Context& context, const Arguments& names, const std::
 
 }  // namespace
 
-int take_down_stacks(Context& context, RunFlags flags, const Arguments& names, Listing listing, bool force) {
-  return with_folderless_stacks(context, names,
-                                [&](Context& own) { return Down(own, flags, force).run(names, listing); });
+int take_down_stacks(Context& context, const RunFlags& flags, const Arguments& names, Listing listing) {
+  return with_folderless_stacks(context, names, [&](Context& own) { return Down(own, flags).run(names, listing); });
 }
 
 int down_command(Context& context, const Arguments& arguments) {
-  bool force = false;
   RunFlags run;
   Flags flags("down [options] [STACK...|all]",
               "Destroys stacks and the stacks that depend on them. Lists everything that will be destroyed and asks "
               "for confirmation. A bucket with backups stays, unless you name the stack backups.");
   run.add_to(flags, false, true);
-  flags.boolean("force", &force,
+  flags.boolean("force", &run.force,
                 "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");
   Arguments rest;
   if (auto code = context.parse(flags, arguments, &rest)) return *code;
   run.set_destroy_command();
   if (!is_cluster_directory(context.files)) return context.fail(cluster::not_a_cluster());
-  return take_down_stacks(context, std::move(run), rest, Listing::kCompact, force);
+  return take_down_stacks(context, run, rest, Listing::kCompact);
 }
 
 }  // namespace terrace::cli

@@ -83,16 +83,18 @@ class UpgradeOnAws final : public cluster::UpgradeEffects {
     flags.targets = {cluster::kNodeConfigAddress};
     flags.warns_of_targets = false;
     flags.consent.auto_approve = true;
+    flags.has_cluster_lock = true;
     flags.json = json_;
     flags.unchanged = fmt::format("The configuration already names {}.\n", image);
+    context_.has_changed = true;  // etcd.env has the new image
     Signals& signals = *context_.signals;
     ClusterAccess access(context_);
     ClusterRun run(context_, access, flags);
-    TRY(cluster::shown_unless(choose_stacks(context_, access, run, flags, {"etcd"})));
+    TRY(cluster::shown_unless(choose_stacks(context_, access, run, flags, {"etcd"}) &&
+                              run.open_gate("etcd upgrade", {"etcd"})));
     run.plan("OperationTypeApply");
     int code = run.show_plans(Listing::kCompact);
-    std::optional<cluster::ClusterLock> no_lock;  // the upgrade has it
-    if (code == 0 && run.has_changes()) code = run.apply(signals, no_lock);
+    if (code == 0 && run.has_changes()) code = run.pass_gate([&] { return run.apply(signals, run.gate()); });
     run.close();
     signals.is_changing = false;
     return cluster::shown_unless(code == 0 && !signals.interrupt.requested);

@@ -7,9 +7,7 @@
 #include "cli/run/cluster_directory.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/edits/protections.h"
-#include "cluster/run/edit_checks.h"
 #include "cluster/run/state_checks.h"
-#include "cluster/states/moved_states.h"
 
 namespace terrace::cli {
 
@@ -24,28 +22,51 @@ bool has_own_state(Context& context, ClusterAccess& access, stacks::StateCheck c
   return !diagnostics.has_errors();
 }
 
-// If the working directory is the folder of a stack, opens its cluster and returns what `check` says in that cluster's
+// Changes the working directory for its lifetime.
+class InDirectory {
+ public:
+  explicit InDirectory(const std::filesystem::path& path) { std::filesystem::current_path(path); }
+  ~InDirectory() {
+    std::error_code ignored;
+    std::filesystem::current_path(before_, ignored);
+  }
+  InDirectory(const InDirectory&) = delete;
+  InDirectory& operator=(const InDirectory&) = delete;
+
+ private:
+  std::filesystem::path before_ = std::filesystem::current_path();
+};
+
+constexpr const char* kClusterAbove = "../..";
+
+// If the working directory is two levels below a cluster's, opens that cluster and returns what `check` says in its
 // directory. Returns true elsewhere.
 bool holds_in_cluster(Context& context, std::optional<ClusterAccess>& access, const std::function<bool()>& check) {
-  constexpr const char* kCluster = "../..";
-  if (!is_cluster_directory(context.files, kCluster)) return true;
-  const std::filesystem::path here = std::filesystem::current_path();
-  std::filesystem::current_path(kCluster);
+  if (!is_cluster_directory(context.files, kClusterAbove)) return true;
+  const InDirectory in_cluster(kClusterAbove);
   if (!access) access.emplace(context).takes_values_file = false;
-  const bool holds = check();
-  std::filesystem::current_path(here);
-  return holds;
+  return check();
+}
+
+// Returns the name of the working directory if it is in a folder stacks/, and otherwise an empty string.
+std::string stack_folder_name() {
+  const std::filesystem::path here = working_directory();
+  return here.parent_path().filename() == "stacks" ? here.filename().string() : "";
+}
+
+std::string command_in_folder(const std::string& command, const std::string& stack) {
+  return fmt::format("{} in stacks/{}", command, stack);
 }
 
 // Returns whether the working directory is a stack whose state the cluster's operators share. It reports no errors.
 bool is_shared_stack(Context& context) {
-  const std::filesystem::path here = working_directory();
-  if (here.parent_path().filename() != "stacks") return false;
+  const std::string name = stack_folder_name();
+  if (name.empty()) return false;
   std::optional<ClusterAccess> access;
   return !holds_in_cluster(context, access, [&] {
     const stacks::StackGraph graph =
         stacks::find_stacks(context.files, access->backends, context.environment.all()).value;
-    const auto stack = graph.stacks().find(here.filename());
+    const auto stack = graph.stacks().find(name);
     return !cluster::has_shared_states(graph) || stack == graph.stacks().end() ||
            cluster::has_local_state(stack->second);
   });
@@ -54,11 +75,10 @@ bool is_shared_stack(Context& context) {
 }  // namespace
 
 bool require_own_state(Context& context, stacks::StateCheck check) {
-  const std::filesystem::path here = working_directory();
-  if (here.parent_path().filename() != "stacks") return true;
+  const std::string name = stack_folder_name();
+  if (name.empty()) return true;
   std::optional<ClusterAccess> access;
-  return holds_in_cluster(context, access,
-                          [&] { return has_own_state(context, *access, check, here.filename().string()); });
+  return holds_in_cluster(context, access, [&] { return has_own_state(context, *access, check, name); });
 }
 
 bool require_own_states(Context& context) {
@@ -67,96 +87,91 @@ bool require_own_states(Context& context) {
   return has_own_state(context, access, stacks::StateCheck::kLocationsAndCopies, "");
 }
 
-bool StackGuard::cluster_is_free() {
-  return holds_in_cluster(context_, access_, [&] {
-    return context_.check(access_->check_session_lock()) && context_.check(cluster::require_current_states(*access_));
-  });
-}
-
-bool StackGuard::in_cluster(const Step& step, Diagnostics& diagnostics) {
-  const std::filesystem::path folder = working_directory();
-  if (folder.parent_path().filename() != "stacks") return true;
-  return holds_in_cluster(context_, access_, [&] {
-    Status<> done = access_->stacks().order().empty() ? access_->read() : Status<>();
-    if (done.ok() && access_->has_stack(folder.filename())) done = step(*access_, folder.filename());
-    if (done.ok() || done.error().code == Error::kShown || done.error().code == Error::kInterrupted)
-      return context_.check(done);
-    diagnostics.error(done.error().message, done.error().detail);
-    return false;
-  });
-}
-
-Status<> StackGuard::lock(const std::string& stack, Duration timeout) {
-  TRY(access_->connect());
-  locked_stack_ = stack;
-  return lock_.emplace(access_->cluster(), access_->reporter)
-      .acquire(fmt::format("{} in stacks/{}", command_, stack), timeout);
-}
-
-void StackGuard::record(const plan::Plan& plan, bool has_succeeded) {
-  if (!lock_ || !plan::has_changes(plan)) return;
-  const plan::Counts counts = plan::count_changes(plan);
-  lock_->record("apply", locked_stack_,
-                fmt::format("{} to add, {} to change, {} to destroy.", counts.create, counts.update, counts.destroy),
-                has_succeeded);
-}
-
 bool StackGuard::may_edit_state(bool locks, Duration lock_timeout) {
   if (!is_shared_stack(context_)) return true;
+  const std::string command = command_in_folder(command_, stack_folder_name());
   // It reads no state, because the edit may be the repair of one.
-  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
-    TRY(directory.connect());
-    TRY(cluster::require_no_session_lock(directory, directory.cluster()));
-    return locks ? lock(stack, lock_timeout) : Status<>();
+  const auto keep_others_out = [&]() -> Status<> {
+    TRY(access_->connect());
+    TRY(cluster::require_no_session_lock(*access_, access_->cluster()));
+    return locks ? lock_.emplace(access_->cluster(), access_->reporter).acquire(command, lock_timeout) : Status<>();
   };
+  return holds_in_cluster(context_, access_, [&] { return context_.check(keep_others_out()); });
+}
+
+bool FolderGate::check(const Status<>& outcome) {
+  if (outcome.ok() || outcome.error().code == Error::kShown || outcome.error().code == Error::kInterrupted)
+    return context_.check(outcome);
   Diagnostics diagnostics;
-  const bool may = in_cluster(step, diagnostics);
-  context_.show(diagnostics);
-  return may;
+  diagnostics.error(outcome.error().message, outcome.error().detail);
+  show_(diagnostics);
+  return false;
 }
 
-bool StackGuard::show_losses(const plan::Plan& plan, Diagnostics& diagnostics) {
-  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
-    diagnostics.append(cluster::loss_warnings(TRY(cluster::find_losses(directory, {{{stack, &plan}}})),
-                                              plan.mode == plan::Mode::kDestroy));
+bool FolderGate::show_losses(const plan::Plan& plan) {
+  const std::string stack = stack_folder_name();
+  const cluster::Plans plans = {{stack, &plan}};
+  if (stack.empty() || !cluster::may_lose_data(plans)) return true;
+  const auto show = [&]() -> Status<> {
+    TRY(access_->read());
+    if (access_->has_stack(stack))
+      show_(cluster::loss_warnings(TRY(cluster::find_losses(*access_, {plans})), plan.mode == plan::Mode::kDestroy));
     return {};
   };
-  return !cluster::may_lose_data({{std::filesystem::path(working_directory()).filename(), &plan}}) ||
-         in_cluster(step, diagnostics);
+  return holds_in_cluster(context_, access_, [&] { return check(show()); });
 }
 
-bool StackGuard::review(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
-  const bool destroys = plan.mode == plan::Mode::kDestroy;
-  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
-    if (!destroys) diagnostics = cluster::check_states_are_shared(directory, {stack}, Severity::kError);
-    if (!diagnostics.has_errors()) diagnostics = cluster::check_stack_edit(directory, stack, plan);
-    TRY(cluster::shown_unless(!diagnostics.has_errors()));
-    const cluster::Plans plans = {{stack, &plan}};
-    TRY(cluster::refuse_protected(TRY(cluster::find_protections(directory, plans))));
-    losses_ = TRY(cluster::find_losses(directory, {plans}));
-    TRY(cluster::require_consent_to_plans(directory, losses_, flags.consent));
-    diagnostics.append(cluster::loss_warnings(losses_, destroys));
-    return {};
-  };
-  return !plan::has_changes(plan) || in_cluster(step, diagnostics);
-}
-
-bool StackGuard::approve(const plan::Plan& plan, const RunFlags& flags, Diagnostics& diagnostics) {
-  const Step step = [&](cluster::Directory& directory, const std::string& stack) -> Status<> {
-    if (!losses_.empty() && !flags.consent.auto_approve && !flags.is_destroy)
-      TRY(directory.reporter.confirm(cluster::loss_question(directory.values(), losses_)));
-    // Without changes, an apply still saves what the refresh has found.
-    const bool concerns_others = plan::has_changes(plan) || cluster::has_shared_states(directory.stacks());
-    if (flags.lock && concerns_others && directory.was_created("s3")) TRY(lock(stack, flags.lock_timeout));
-    if (!losses_.exposed.empty()) {
-      TRY(directory.connect());
-      TRY(cluster::check_termination(directory.cluster(), losses_, losses_.exposed));
+bool FolderGate::open(const std::string& command, const RunFlags& flags, plan::Mode mode) {
+  stack_ = stack_folder_name();
+  return holds_in_cluster(context_, access_, [&] {
+    if (!context_.check(access_->read())) return false;
+    cluster::Intent intent = flags.intent();
+    intent.mode = mode;
+    intent.is_in_folder = true;
+    // A configuration that is no stack only honours the cluster's session lock and the place of its states.
+    if (!access_->has_stack(stack_)) {
+      intent.takes_lock = false;
+      return context_.check(cluster::Gate(*access_, intent).open(command, {}, {}, show_));
     }
-    // The lock would keep its own bucket from being deleted.
-    if (lock_ && cluster::destroys_bucket({{stack, &plan}}, directory.bucket("cloudinit"))) lock_.reset();
-    return {};
+    gate_.emplace(*access_, std::move(intent));
+    return context_.check(gate_->open(command_in_folder(command, stack_), {stack_}, {stack_}, show_));
+  });
+}
+
+bool FolderGate::pass(const plan::Plan& plan, const RunFlags& flags, const std::function<bool()>& ask,
+                      const std::function<bool()>& apply) {
+  const bool asks = plan::applyable(plan) && !flags.consent.auto_approve;
+  if (!gate_) return (!asks || ask()) && apply();
+  const std::filesystem::path folder = std::filesystem::current_path();
+  const InDirectory in_cluster(kClusterAbove);
+  const Diagnostics reviewed = gate_->review({stack_}, {{stack_, &plan}});
+  show_(reviewed);
+  if (reviewed.has_errors()) return false;
+  const auto ask_all = [&]() -> Status<> {
+    TRY(cluster::shown_unless(!asks || ask()));
+    const cluster::Losses& losses = gate_->findings().losses;
+    if (losses.empty() || flags.is_destroy) return {};
+    return flags.consent.ask(access_->reporter, cluster::loss_question(access_->values(), losses));
   };
-  return in_cluster(step, diagnostics);
+  const auto apply_in_folder = [&] {
+    const InDirectory in_folder(folder);
+    return apply();
+  };
+  return check(gate_->pass(show_, ask_all, [&] { return apply_and_record(plan, apply_in_folder); }));
+}
+
+Status<> FolderGate::apply_and_record(const plan::Plan& plan, const std::function<bool()>& apply) {
+  cluster::ClusterLock* lock = gate_->lock();
+  // The lock would keep its own bucket from being deleted.
+  if (lock != nullptr && cluster::destroys_bucket({{stack_, &plan}}, access_->bucket("cloudinit"))) lock->release();
+  const bool has_succeeded = apply();
+  if (lock != nullptr && plan::has_changes(plan)) {
+    const plan::Counts counts = plan::count_changes(plan);
+    lock->record("apply", stack_,
+                 fmt::format("{} to add, {} to change, {} to destroy.", counts.create, counts.update, counts.destroy),
+                 has_succeeded);
+  }
+  return cluster::shown_unless(has_succeeded);
 }
 
 }  // namespace terrace::cli

@@ -17,7 +17,6 @@
 #include "cluster/edits/data_loss.h"
 #include "cluster/edits/node_changes.h"
 #include "cluster/edits/prices.h"
-#include "cluster/edits/protections.h"
 #include "cluster/run/first_run.h"
 #include "cluster/run/local_files.h"
 #include "cluster/secrets/backup_passwords.h"
@@ -273,8 +272,7 @@ bool ClusterRun::show_node_changes() {
   std::erase_if(*groups, [&](const cluster::Group& group) { return removed.contains(group.name); });
   roles_to_roll_ = cluster::roles_to_roll(changes, *groups);
   for (const cluster::Group& group : *groups) {
-    if (flags_.roll && std::ranges::count(roles_to_roll_, group.role) > 0)
-      nodes_to_roll_.insert(nodes_to_roll_.end(), group.nodes.begin(), group.nodes.end());
+    if (flags_.roll && std::ranges::count(roles_to_roll_, group.role) > 0) gate_.add_rolled(group.nodes);
   }
   node_changes_text_ += cluster::node_changes_text(changes, *groups, flags_.roll);
   if (!flags_.json) context_.print(node_changes_text_);
@@ -282,7 +280,7 @@ bool ClusterRun::show_node_changes() {
 }
 
 bool ClusterRun::show_data_loss() {
-  const Result<cluster::Losses> losses = cluster::find_losses(access_, effects());
+  const Result<cluster::Losses> losses = cluster::find_losses(access_, gate_.change().effects());
   if (!losses) return check(Failure{losses.error()});
   data_loss_ = cluster::loss_warnings(*losses, flags_.destroy);
   tell(first_stack(), data_loss_);
@@ -316,32 +314,16 @@ bool ClusterRun::write_page(const std::string& path) {
   return write_plan_page(context_, path, access_.values().name, shown, summary);
 }
 
-bool ClusterRun::keeps_protected_objects() {
-  // A run that destroys has dealt with them.
-  if (flags_.destroy || keeps_protected_objects_) return true;
-  const auto find = [&]() -> Status<> {
-    return cluster::refuse_protected(TRY(cluster::find_protections(access_, plans())));
-  };
-  keeps_protected_objects_ = check(find());
-  return keeps_protected_objects_;
-}
-
-bool ClusterRun::approved() {
+Status<> ClusterRun::ask_for_approval() {
   if (!flags_.consent.auto_approve && (!flags_.input || flags_.json))
-    return check(cluster::refuse(
+    return cluster::refuse(
         "Approval required",
         fmt::format("terrace cannot ask for approval when {} is set. To run without approval, use -auto-approve.",
-                    flags_.json ? "-json" : "-input=false")));
-  const auto approve = [&]() -> Status<> {
-    const cluster::Losses& losses = losses_ = TRY(cluster::find_losses(access_, effects()));
-    TRY(cluster::require_consent_to_plans(access_, losses, flags_.consent));
-    tell(first_stack(), cluster::loss_warnings(losses, flags_.destroy));
-    if (flags_.consent.auto_approve) return {};
-    return access_.reporter.confirm(
-        losses.empty() || flags_.destroy ? plain_question() : cluster::loss_question(access_.values(), losses));
-  };
-  is_approved_ = keeps_protected_objects() && check(approve());
-  return is_approved_;
+                    flags_.json ? "-json" : "-input=false"));
+  const cluster::Losses& losses = gate_.findings().losses;
+  return flags_.consent.ask(access_.reporter, losses.empty() || flags_.destroy
+                                                  ? plain_question()
+                                                  : cluster::loss_question(access_.values(), losses));
 }
 
 cluster::Question ClusterRun::plain_question() const {

@@ -12,9 +12,8 @@
 #include "cli/views/apply_text.h"
 #include "cluster/directory/wanted_stacks.h"
 #include "cluster/nodes/volume_moves.h"
-#include "cluster/run/edit_checks.h"
+#include "cluster/run/certificate_wait.h"
 #include "cluster/run/first_run.h"
-#include "cluster/run/state_checks.h"
 
 namespace terrace::cli {
 
@@ -39,7 +38,7 @@ class ClusterRun::Printer final : public ApplyPrinter {
 };
 
 ClusterRun::ClusterRun(Context& context, ClusterAccess& access, RunFlags flags)
-    : StacksRun(access, flags_),
+    : StacksRun(access, flags_, flags.intent()),
       context_(context),
       access_(access),
       flags_(std::move(flags)),
@@ -87,6 +86,20 @@ bool ClusterRun::select(const Result<Arguments>& names, bool dependents) {
   return true;
 }
 
+void ClusterRun::show_before_plan(const Diagnostics& diagnostics) {
+  if (show_refusal(context_, flags_, diagnostics) || !flags_.json) return;
+  for (const Diagnostic& each : diagnostics.items()) access_.reporter.caution(each.summary + ". " + each.detail);
+}
+
+bool ClusterRun::preview_gate() {
+  return context_.check(gate_.preview(selected_, [this](const Diagnostics& found) { show_before_plan(found); }));
+}
+
+bool ClusterRun::open_gate(const std::string& command, const Arguments& names) {
+  return context_.check(
+      gate_.open(command, names, selected_, [this](const Diagnostics& found) { show_before_plan(found); }));
+}
+
 void ClusterRun::plan(const char* operation) {
   if (flags_.json || context_.json_file) {
     print_json_version(context_);
@@ -102,7 +115,7 @@ void ClusterRun::plan(const char* operation) {
   if (interrupted_) return;
   std::erase_if(selected_, [this](const std::string& name) { return empty_.contains(name); });
   if (flags_.saved != nullptr) refusal_ = compare_with_saved_plan();
-  if (!refusal_.has_errors()) check_edits();
+  if (!refusal_.has_errors()) refusal_ = gate_.review(selected_, plans());
 }
 
 std::unique_ptr<apply::Operation> ClusterRun::make_operation(const std::string& name) {
@@ -148,41 +161,24 @@ bool ClusterRun::check(const Status<>& outcome) {
     return context_.check(outcome);
   Diagnostics diagnostics;
   diagnostics.error(outcome.error().message, outcome.error().detail);
-  return check_all(std::move(diagnostics));
+  tell(first_stack(), diagnostics);
+  return false;
 }
 
-bool ClusterRun::check_all(const Result<Diagnostics>& outcome) {
-  if (!outcome.ok()) return check(Failure{outcome.error()});
-  tell(first_stack(), *outcome);
-  return !outcome->has_errors();
+int ClusterRun::pass_gate(const cluster::Gate::Step& act, const cluster::Gate::Step& ask) {
+  const Status<> passed = gate_.pass([this](const Diagnostics& found) { tell(first_stack(), found); },
+                                     [&] { return ask ? ask() : ask_for_approval(); }, act);
+  return check(passed) ? 0 : 1;
 }
 
-bool ClusterRun::lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command) {
-  if (lock || !flags_.lock || !access_.was_created("s3")) return true;
-  return check(access_.connect()) &&
-         check(lock.emplace(access_.cluster(), access_.reporter).acquire(command, flags_.lock_timeout));
-}
-
-bool ClusterRun::lock_before_plan(std::optional<cluster::ClusterLock>& lock, const std::string& command) {
-  return flags_.lock_timeout == Duration{0} || lock_cluster(lock, command);
-}
-
-bool ClusterRun::makes_nothing_twice() {
-  return check_all(cluster::check_for_duplicates(access_, plans()));
-}
-
-bool ClusterRun::may_still_apply(std::optional<cluster::ClusterLock>& lock) {
-  if (flags_.consent.auto_approve || std::exchange(is_rechecked_, true)) return !lock || check(lock->renew());
-  return (!lock || check(lock->renew_now())) && check_all(cluster::recheck_zones(access_, plans()));
-}
-
-int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& lock) {
-  if (has_changes() && !is_approved_ && !approved()) return 1;
-  if (!may_still_apply(lock)) return 1;
-  if (!losses_.smaller.empty() &&
-      !check(cluster::shrink_groups(access_.cluster(), access_.reporter, lock ? &*lock : nullptr, losses_,
-                                    flags_.consent.allow_data_loss)))
-    return 1;
+Status<> ClusterRun::apply(Signals& signals, cluster::Gate& passed) {
+  cluster::ClusterLock* lock = passed.lock();
+  cluster::Losses& losses = passed.findings().losses;
+  // The stack https asks ACM in the midst of its apply.
+  if (plans().contains("https") && !cluster::steps_before_certificate_wait(*plan_of("https")).empty())
+    TRY(access_.connect());
+  if (!losses.smaller.empty())
+    TRY(cluster::shrink_groups(access_.cluster(), access_.reporter, lock, losses, flags_.consent.allow_data_loss));
   signals.is_changing = true;
   if (is_guided()) dns_timeout_ = flags_.dns_timeout;
   progress_ = std::make_unique<Progress>(context_);
@@ -192,11 +188,12 @@ int ClusterRun::apply(Signals& signals, std::optional<cluster::ClusterLock>& loc
     plan::Counts counts = plan == nullptr ? plan::Counts() : plan::count_changes(*plan);
     progress_->add(name, counts.create + counts.update + counts.destroy);
   }
-  context_.loop.run(apply_all(signals.interrupt, lock ? &*lock : nullptr));
+  context_.loop.run(apply_all(signals.interrupt, passed));
   progress_.reset();
-  if (lock && has_changes()) record_in(*lock);
-  if (lock) lock->release();  // its warning comes before the last lines
-  return summarize();
+  context_.has_changed = context_.has_changed || has_changes();
+  if (lock != nullptr && has_changes()) record_in(*lock);
+  if (lock != nullptr) lock->release();  // its warning comes before the last lines
+  return cluster::shown_unless(summarize() == 0);
 }
 
 ClusterRun::Totals ClusterRun::totals() const {

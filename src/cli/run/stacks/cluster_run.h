@@ -55,6 +55,9 @@ class ClusterRun final : public cluster::StacksRun {
   bool is_guided() const;
   // For `apply FILE`: returns whether the account and the states are those of the plan. Prints the error otherwise.
   bool fits_saved_plan();
+  // One of these comes before plan(), for a plan or for an apply. They return false after an error was shown.
+  bool preview_gate();
+  bool open_gate(const std::string& command, const Arguments& names);
   void plan(const char* operation) override;
   // Shows the plans and the total. Gives the exit code: 1 when a plan failed.
   int show_plans(Listing listing);
@@ -70,24 +73,13 @@ class ClusterRun final : public cluster::StacksRun {
   // Writes them to the file of -out. `names` are those given to find(). False after an error was shown.
   bool save(const Arguments& names);
 
-  // These are for plans with changes, and return false after an error was shown.
-  // Takes the cluster's lock for `command`, unless -lock=false. apply() releases it.
-  bool lock_cluster(std::optional<cluster::ClusterLock>& lock, const std::string& command);
-  // The same, if the run would wait for the lock. It must not hold the states' locks then: the other run may need them.
-  bool lock_before_plan(std::optional<cluster::ClusterLock>& lock, const std::string& command);
-  // Checks again what may have changed since the plan, above all while a question was open.
-  bool may_still_apply(std::optional<cluster::ClusterLock>& lock);
-  // Refuses to make what AWS has already and no state knows: a state is an old copy, then.
-  bool makes_nothing_twice();
-  // Refuses plans that delete protected or shared objects. approved() does so too.
-  bool keeps_protected_objects();
-  // Lists the data that is lost, and asks for the approval of everything that was shown.
-  bool approved();
-  // For a run that does no more than an approved one.
-  void inherit_approval() { is_approved_ = true; }
-
-  // Applies the plans, once they are approved, and prints the summary. Gives the exit code.
-  int apply(Signals& signals, std::optional<cluster::ClusterLock>& lock);
+  // Returns whether there is something to apply. With the full listing, that includes saving what the refresh found.
+  bool has_work(Listing listing) const { return has_changes() || (listing == Listing::kFull && !selected_.empty()); }
+  // Takes the plans through the gate to `act`, and returns the exit code. Without `ask`, it calls ask_for_approval().
+  int pass_gate(const cluster::Gate::Step& act, const cluster::Gate::Step& ask = {});
+  Status<> ask_for_approval();
+  // Applies the plans, and prints the summary. Only the `act` of a gate calls it. `passed` is that gate.
+  Status<> apply(Signals& signals, cluster::Gate& passed);
   void close() override;
   // Prints the error, also as a line of JSON. Returns whether there is none.
   bool check(const Status<>& outcome);
@@ -116,10 +108,9 @@ class ClusterRun final : public cluster::StacksRun {
   bool select(const Result<Arguments>& names, bool dependents);
   // Returns whether the stack gets one line, in place of one for each object.
   bool is_brief(const std::string& name) const;
-  // Prints the error or the diagnostics. Returns whether there is no error.
-  bool check_all(const Result<Diagnostics>& outcome);
+  // Prints what the guards say before any stack is planned.
+  void show_before_plan(const Diagnostics& diagnostics);
   schema::ProviderRegistry& registry(const std::string& name);
-  cluster::Effects effects() const { return {plans(), nodes_to_roll_, !flags_.destroy}; }
   cluster::Question plain_question() const;
   // The stack under whose name the diagnostics of the whole run appear.
   const std::string& first_stack() const { return selected_.empty() ? runs_.begin()->first : selected_.front(); }
@@ -151,17 +142,13 @@ class ClusterRun final : public cluster::StacksRun {
   Providers providers_;
   StackErrors errors_;
   std::vector<std::string> roles_to_roll_;
-  std::vector<cluster::Node> nodes_to_roll_;  // by -roll
   std::string node_changes_text_;
   Diagnostics data_loss_;
   std::map<std::string, std::unique_ptr<RunView>> views_;
   std::unique_ptr<Doing> planning_;     // while it is planned
   std::unique_ptr<Progress> progress_;  // while it is applied
   Duration begun_{0};                   // the apply, by the monotonic clock
-  bool keeps_protected_objects_ = false;
-  bool is_approved_ = false;
-  bool is_rechecked_ = false;  // since the last question
-  bool interrupted_ = false;   // while it was planned
+  bool interrupted_ = false;            // while it was planned
 };
 
 }  // namespace terrace::cli
