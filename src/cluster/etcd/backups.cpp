@@ -96,13 +96,12 @@ Result<std::vector<std::string>> list_snapshots(const Cluster& cluster) {
   return keys;
 }
 
-Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const RestoreOptions& options) {
+Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const EtcdRestoreOptions& options) {
   const std::string snapshot = TRY(choose_snapshot(cluster, options.snapshot));
   ClusterLock lock(cluster, reporter);
   TRY(lock.acquire("etcd restore"));
-  if (!options.consent.auto_approve)
-    TRY(lock.confirm({"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),
-                      "Everything written to etcd after this snapshot will be lost."}));
+  TRY(options.consent.ask(lock, {"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),
+                                 "Everything written to etcd after this snapshot will be lost."}));
   // The question may have been open for long, and the leader deletes old snapshots.
   if (!options.consent.auto_approve) TRY(choose_snapshot(cluster, snapshot));
   TRY(reporter.check_interrupt());

@@ -17,11 +17,11 @@ Result<std::string> take_snapshot(const Cluster& cluster, Reporter& reporter);
 // Returns their keys, the newest first.
 Result<std::vector<std::string>> list_snapshots(const Cluster& cluster);
 
-struct RestoreOptions {
+struct EtcdRestoreOptions {
   std::optional<std::string> snapshot;  // a key or a name; nullopt for the newest
   Consent consent = {};
 };
 // Asks the nodes for a restore, and does not wait for it.
-Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const RestoreOptions& options);
+Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const EtcdRestoreOptions& options);
 
 }  // namespace terrace::cluster

@@ -177,7 +177,7 @@ int snapshots_subcommand(Context& context, const Arguments& arguments) {
 }
 
 int restore_subcommand(Context& context, const Arguments& arguments) {
-  cluster::RestoreOptions options;
+  cluster::EtcdRestoreOptions options;
   Flags flags("etcd restore [options] [SNAPSHOT]",
               "Restores etcd from a snapshot, by default from the newest. Each node moves its data to a backup folder, "
               "the first node creates a new cluster from the snapshot, and the others join it. Everything written "
