@@ -60,7 +60,7 @@ struct Context {
   bool is_for_programs = false;  // standard output has JSON or a raw value, so questions go to standard error
   // If set, show() passes diagnostics and their directory here instead of printing them. `doctor` sets it.
   std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
-  // An earlier step of the command has changed something, which a later step does not know. show() corrects its errors.
+  // An earlier step of the command has changed something. Errors and interrupts then don't say that nothing was.
   bool has_changed = false;
   Arguments typed = {};  // the command's arguments, whose values show() does not repeat
 

@@ -72,7 +72,7 @@ void Signals::received() {
 
 void Signals::print_interrupted() {
   if (std::exchange(was_printed_, true)) return;
-  context_.terminal.print_error(has_changed ? "\nInterrupted.\n" : "\nInterrupted. Nothing was changed.\n");
+  context_.terminal.print_error(context_.has_changed ? "\nInterrupted.\n" : "\nInterrupted. Nothing was changed.\n");
 }
 
 }  // namespace terrace::cli

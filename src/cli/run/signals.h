@@ -20,7 +20,6 @@ class Signals {
   Signals& operator=(const Signals&) = delete;
   apply::Interrupt interrupt;
   bool is_changing = false;  // an interrupt prints that running operations finish first
-  bool has_changed = false;  // an interrupt must not print that nothing was changed
 
   // Runs a task that changes nothing. Returns nullopt if a signal arrives first.
   template <typename T>

@@ -35,7 +35,7 @@ class ServerRestore {
         new_name_(name_ + "-restored"),
         lock_(cluster_, directory.reporter) {}
 
-  Status<> restore(const std::string& time, bool is_approved) {
+  Status<> restore(const std::string& time, Consent consent) {
     TRY(begin("database restore"));
     const nlohmann::json named = TRY(describe("db-instance-id", name_));
     if (!named.empty() && text_at(named, "DbiResourceId") != known_id_) {
@@ -49,7 +49,7 @@ class ServerRestore {
     } else {
       TRY(check_same_restore(restored, time));
     }
-    if (!is_approved) TRY(lock_.confirm(question(time)));
+    TRY(consent.ask(lock_, question(time)));
     if (restored.empty()) TRY(create(source, time));
     TRY(await_server(new_name_));
 
@@ -270,13 +270,13 @@ Result<std::string> choose_engine(const Values& values, const std::string& engin
   return refuse(fmt::format("The cluster has no server of \"{}\"", engine), fmt::format("It has {}.", joined(engines)));
 }
 
-Status<> restore_server(Directory& directory, const std::string& engine, const std::string& time, bool is_approved) {
+Status<> restore_server(Directory& directory, const std::string& engine, const std::string& time, Consent consent) {
   const std::optional<Duration> parsed = aws::parse_timestamp(time);
   const bool has_zone = RE2::PartialMatch(time, R"([Tt ]\d[\d:.,]+ ?([Zz]|GMT|UTC?|[+-][\d:]+)\s*$)");
   if (!time.empty() && (!parsed || !has_zone))
     return refuse(fmt::format("Invalid time \"{}\"", time),
                   "Write it with its time zone, such as 2026-12-24T03:00:00Z.");
-  return ServerRestore(directory, engine).restore(time.empty() ? "" : rfc3339(parsed.value()), is_approved);
+  return ServerRestore(directory, engine).restore(time.empty() ? "" : rfc3339(parsed.value()), consent);
 }
 
 Result<std::optional<std::string>> adopt_server(Directory& directory, const std::string& engine) {

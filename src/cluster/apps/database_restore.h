@@ -6,6 +6,7 @@
 #include <string>
 
 #include "cluster/cluster_directory.h"
+#include "cluster/consent.h"
 
 namespace terrace::cluster {
 
@@ -13,7 +14,7 @@ namespace terrace::cluster {
 Result<std::string> choose_engine(const Values& values, const std::string& engine);
 
 // Creates the restored server, and swaps the names. `time` is RFC 3339, or empty for the latest restorable time.
-Status<> restore_server(Directory& directory, const std::string& engine, const std::string& time, bool is_approved);
+Status<> restore_server(Directory& directory, const std::string& engine, const std::string& time, Consent consent);
 
 // Puts the server that has the name into the state. Returns the name of the one that was there, if it still exists.
 Result<std::optional<std::string>> adopt_server(Directory& directory, const std::string& engine);

@@ -193,14 +193,13 @@ Result<AppRequest> restart(Apps& apps, const std::string& app, const std::option
   return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", "restart"};
 }
 
-Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved) {
+Result<AppRequest> remove_app(Apps& apps, const std::string& app, Consent consent) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app, true));
   const char* returns = " It comes from the repository, which deploys it again when its folder changes there.";
-  if (!is_approved)
-    TRY(apps.reporter.confirm({"Removal", fmt::format("Do you really want to remove {}?", app),
-                               fmt::format("Tasks to stop: {}. Volumes stay on the nodes.{}", report.running(),
-                                           report.who == "repository" ? returns : "")}));
+  TRY(consent.ask(apps.reporter, {"Removal", fmt::format("Do you really want to remove {}?", app),
+                                  fmt::format("Tasks to stop: {}. Volumes stay on the nodes.{}", report.running(),
+                                              report.who == "repository" ? returns : "")}));
   const std::string id = TRY(apps.update_desired(app, apps.new_change("remove"), [](DesiredApp& desired) {
     desired.is_removed = true;
     return Status<>();

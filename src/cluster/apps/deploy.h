@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 #include "cluster/apps/deploy_plan.h"
+#include "cluster/consent.h"
 
 namespace terrace::cluster {
 
@@ -29,6 +30,6 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
 // Without a `service`, restarts those that keep running and have no local volume.
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service);
 
-Result<AppRequest> remove_app(Apps& apps, const std::string& app, bool is_approved);
+Result<AppRequest> remove_app(Apps& apps, const std::string& app, Consent consent);
 
 }  // namespace terrace::cluster

@@ -33,7 +33,7 @@ class DeploySequence {
     if (const std::optional<MissingListing> missing = TRY(find_missing_listing(apps_, plan_))) TRY(list(*missing));
     TRY(check(apps_));
     if (options_.is_dry_run) return ProjectDeploy{std::move(plan_)};
-    if (!plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }, !listed_.empty()));
+    if (!plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }));
     std::string next = proposal.empty() ? next_command(apps_, plan_) : "add the label above, and deploy again";
     AppRequest request = TRY(request_deploy(apps_, plan_, options_.commit));
     return ProjectDeploy{std::move(plan_), std::move(request), std::move(next)};

@@ -19,8 +19,8 @@ struct DeployOptions {
   std::string commit;  // as in Origin
   // Lists the application. Empty if this command can't apply stacks.
   std::function<Status<>(const MissingListing&)> list;
-  // Runs a step that Ctrl-C must end in order. `has_changed` says whether the deploy has listed the application.
-  std::function<Status<>(const Step& step, bool has_changed)> with_signals;
+  // Runs a step that Ctrl-C must end in order.
+  std::function<Status<>(const Step& step)> with_signals;
 };
 
 struct ProjectDeploy {

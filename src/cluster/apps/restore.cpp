@@ -84,7 +84,7 @@ class Restore {
     DataRequest request{.kind = DataJobKind::kRestore,
                         .app = target_,
                         .source = backup_,
-                        .skips_backup = options_.consent.skips_backup || options_.scope.is_for_lost,
+                        .skips_backup = options_.skips_backup || options_.scope.is_for_lost,
                         .copies = copies_,
                         .scope = options_.scope};
     app::narrow_restore(request, present_.volumes);
@@ -231,12 +231,11 @@ class Restore {
     if (!replaced.empty()) reporter.say("This restores:\n  " + joined(replaced, "\n  "));
     const bool overwrites = overwritten_parts().has_value();
     if (overwrites)
-      reporter.say(options_.consent.skips_backup ? "Their present data is lost."
-                                                 : "Their present data is backed up first.");
+      reporter.say(options_.skips_backup ? "Their present data is lost." : "Their present data is backed up first.");
     if (!options_.scope.is_whole()) reporter.say("All other data stays as it is, and may be newer.");
     show_secrets();
     return confirm_restore(apps_, {"Restore", fmt::format("Do you really want to restore {}?", target_)},
-                           options_.consent, overwrites);
+                           options_.consent, options_.skips_backup, overwrites);
   }
 
   // Returns the present data that the restore replaces, if there is any.

@@ -20,7 +20,8 @@ struct RestoreOptions {
   CertsFolder certs = {};
   RestoreScope scope = {};
   bool takes_secrets = false;
-  RestoreConsent consent = {};
+  bool skips_backup = false;
+  Consent consent = {};
 
   const std::string& target() const { return into.empty() ? app : into; }
 };

@@ -45,15 +45,13 @@ Status<> check_stoppable(const std::vector<VolumeReport>& present, const std::st
   return {};
 }
 
-Status<> confirm_restore(const Apps& apps, Question question, const RestoreConsent& consent, bool overwrites) {
+Status<> confirm_restore(const Apps& apps, Question question, Consent consent, bool skips_backup, bool overwrites) {
   const Values& values = apps.cluster.values;
-  if (consent.skips_backup) question.cluster_name = values.name;
-  if (!consent.is_approved) return apps.reporter.confirm(question);
-  if (!overwrites || !consent.skips_backup || consent.allows_data_loss || !values.flag("protect_data")) return {};
-  return refuse("This restore deletes data, which needs -allow-data-loss",
-                fmt::format("The cluster {} has protect_data = true. Nothing was changed. Leave out -skip-backup, or "
-                            "add -allow-data-loss.",
-                            values.name));
+  if (skips_backup) question.cluster_name = values.name;
+  if (skips_backup && overwrites)
+    TRY(consent.allow(values, {.summary = "This restore deletes data, which needs -allow-data-loss",
+                               .advice = "To keep the present data in a backup, leave out -skip-backup."}));
+  return consent.ask(apps.reporter, question);
 }
 
 }  // namespace terrace::cluster

@@ -5,15 +5,10 @@
 #include <vector>
 
 #include "cluster/apps/apps.h"
+#include "cluster/consent.h"
 #include "records/data_jobs.h"
 
 namespace terrace::cluster {
-
-struct RestoreConsent {
-  bool skips_backup = false;
-  bool is_approved = false;
-  bool allows_data_loss = false;
-};
 
 // What makes two restores the same.
 struct RestoreIdentity {
@@ -32,6 +27,6 @@ std::string restore_job_id(const Cluster& cluster, const DataReport& data, const
 Status<> check_stoppable(const std::vector<VolumeReport>& present, const std::string& app, const std::string& volume);
 
 // Asks, unless `consent` has the answer. `overwrites` is whether present data is replaced.
-Status<> confirm_restore(const Apps& apps, Question question, const RestoreConsent& consent, bool overwrites);
+Status<> confirm_restore(const Apps& apps, Question question, Consent consent, bool skips_backup, bool overwrites);
 
 }  // namespace terrace::cluster

@@ -99,11 +99,12 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, cons
                                    : "This deletes its files:\n" + copy_lines(copies) +
                                          "Its backups stay, but no later deploy waits for them." +
                                          (copies.front().is_used ? " Its services restart with the other copy." : "");
-  if (consent.auto_approve && !consent.allow_data_loss)
-    return refuse(fmt::format("Deleting {} needs -allow-data-loss", volume), what + " Nothing was changed.");
-  if (!consent.auto_approve)
-    TRY(apps.reporter.confirm({"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app),
-                               what, apps.cluster.values.name}));
+  TRY(consent.allow(apps.cluster.values, {.summary = fmt::format("Deleting {} needs -allow-data-loss", volume),
+                                          .cause = what,
+                                          .is_always_protected = true}));
+  TRY(consent.ask(apps.reporter,
+                  {"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app), what,
+                   apps.cluster.values.name}));
   return request_data_job(apps.cluster, apps.reporter, std::move(request));
 }
 

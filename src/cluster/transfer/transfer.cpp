@@ -151,12 +151,12 @@ class Import {
                                                       copy_->bytes ? " (" + size_text(*copy_->bytes) + ")" : "");
     apps_.reporter.say(fmt::format("This replaces {} by {} ({}).", replaced, options_.path, size_text(local_.bytes)));
     if (copy_) apps_.reporter.say(owner_sentence());
-    apps_.reporter.say(fmt::format(
-        "After the upload, {} is stopped for the restore, and then runs its migrations. {}", options_.app,
-        options_.consent.skips_backup ? "The present data is lost." : "Its present data is backed up first."));
+    apps_.reporter.say(
+        fmt::format("After the upload, {} is stopped for the restore, and then runs its migrations. {}", options_.app,
+                    options_.skips_backup ? "The present data is lost." : "Its present data is backed up first."));
     return confirm_restore(
         apps_, {copy_ ? "Copy" : "Import", fmt::format("Do you really want to replace that data of {}?", options_.app)},
-        options_.consent, true);
+        options_.consent, options_.skips_backup, true);
   }
 
   Result<DataRequest> upload(const RestoreIdentity& identity) {
@@ -190,7 +190,7 @@ class Import {
     return DataRequest{.kind = DataJobKind::kRestore,
                        .app = options_.app,
                        .source = std::move(source),
-                       .skips_backup = options_.consent.skips_backup,
+                       .skips_backup = options_.skips_backup,
                        .copies = std::move(copies),
                        .scope = identity.scope,
                        .imported = std::move(files)};

@@ -13,7 +13,8 @@ struct ImportOptions {
   std::string volume = {};  // its key in the Compose file, or its whole name; empty for the database
   std::string node = {};    // whose copy, if the volume has several
   ImportedData files = {};
-  RestoreConsent consent = {};
+  bool skips_backup = false;
+  Consent consent = {};
 };
 
 // Asks, uploads, and returns the ID of the job. If the same import is going on, returns that job.

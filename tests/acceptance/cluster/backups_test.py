@@ -94,6 +94,8 @@ class Bucket(Case):
         self.cluster.set("protect_data", "true")
         for wrong in "-into=", "-from=", "-certs=", "-node=", "-volume=", "", "-skip-backup", "-lost", "-database":
             self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", wrong, expect=1)
+        unguarded = "apps", "restore", "-cluster=harbor", "-auto-approve", "-skip-backup", "-detach", "shop"
+        self.assertIn("-allow-data-loss", self.terrace(*unguarded, expect=1))
         self.assertNotIn("Contents", s3.list_objects_v2(Bucket=records, Prefix="etcd/apps/jobs/"))
 
         hour, ids = time.time() // 3600, {request(), request()}

@@ -282,6 +282,11 @@ class Gate(unittest.TestCase):
         self.assertEqual({path.name for path in sources if starts.search(path.read_text())}, set(STARTS))
         self.assertLessEqual(set(STARTS.values()), set(EDITS | DESTROYS))
 
+    def test_only_consent_registers_its_flags(self) -> None:
+        flag = re.compile(r'\.boolean\(\s*"(auto-approve|allow-data-loss)"')
+        sources = [path for layer in ("cluster", "cli") for path in (world.ROOT / "src" / layer).rglob("*.[ch]*")]
+        self.assertEqual({path.name for path in sources if flag.search(path.read_text())}, {"consent.h"})
+
     def test_each_guard_on_each_way(self) -> None:
         """Another run holds the cluster's lock, and so stops what a guard lets pass."""
         for guard, trial in TRIALS.items():

@@ -65,9 +65,10 @@ Result<std::string> parse_moment(const Context& context, const std::string& flag
 // Plans the stacks with the application's entry, asks, and then writes it to cluster.tfvars and applies them. Fails
 // with the lines for the operator if it can't ask.
 Status<> offer_listing(Context& context, cluster::Directory& directory, const cluster::MissingListing& missing,
-                       bool is_approved);
+                       cluster::Consent consent);
 
-void add_consent_flags(Flags& flags, cluster::RestoreConsent& consent);
+// Adds the flags of a command that replaces data.
+void add_restore_flags(Flags& flags, bool* skips_backup, cluster::Consent& consent);
 // Returns the value of -node, or an empty string if it is not given.
 Result<std::string> one_node(const std::vector<std::string>& given);
 // Returns a sentence with the command that undoes a restore, after a space. May be empty.

@@ -148,8 +148,8 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
   AppsCommand command(context, flags);
   flags.list("node", &nodes, "INSTANCE",
              "Delete only this node's copy. If the volume is split, its services then get the other copy.");
-  flags.boolean("auto-approve", &consent.auto_approve, "Don't ask for confirmation. Needs -allow-data-loss.");
-  flags.boolean("allow-data-loss", &consent.allow_data_loss, "Let -auto-approve delete the data.");
+  consent.add_auto_approve(flags, "Don't ask for confirmation. Needs -allow-data-loss.");
+  consent.add_allow_data_loss(flags, "Let -auto-approve delete the data.");
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   const std::string& volume = command.rest[0];
@@ -223,11 +223,10 @@ Result<std::string> one_node(const std::vector<std::string>& given) {
   return given.empty() ? "" : given.front();
 }
 
-void add_consent_flags(Flags& flags, cluster::RestoreConsent& consent) {
-  flags.boolean("skip-backup", &consent.skips_backup, "Don't back up the present data first.");
-  flags.boolean("auto-approve", &consent.is_approved, "Don't ask for confirmation.");
-  flags.boolean("allow-data-loss", &consent.allows_data_loss,
-                "Let -auto-approve skip the backup despite protect_data.");
+void add_restore_flags(Flags& flags, bool* skips_backup, cluster::Consent& consent) {
+  flags.boolean("skip-backup", skips_backup, "Don't back up the present data first.");
+  consent.add_auto_approve(flags);
+  consent.add_allow_data_loss(flags, "Let -auto-approve skip the backup despite protect_data, or with -cluster.");
 }
 
 int apps_backup_command(Context& context, const Arguments& arguments) {
@@ -307,7 +306,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
   flags.text("certs", &options.certs.path, "DIR",
              "The folder certs/ of the cluster that took the backup, if it is another one.");
-  add_consent_flags(flags, options.consent);
+  add_restore_flags(flags, &options.skips_backup, options.consent);
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   options.app = command.rest[0];

@@ -227,7 +227,7 @@ int apps_check_command(Context& context, const Arguments& arguments) {
 
 int apps_deploy_command(Context& context, const Arguments& arguments) {
   FolderFlags folder_flags;
-  bool is_approved = false;
+  cluster::Consent consent;
   cluster::DeployOptions options;
   std::vector<std::string> platforms;
   Flags flags("apps deploy [options] [FOLDER]",
@@ -240,8 +240,9 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   flags.boolean("build", &options.building.builds_all, "Also build the services whose image can be pulled.");
   flags.list("platform", &platforms, "PLATFORMS",
              "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
-  flags.boolean("auto-approve", &is_approved,
-                "If the application must be listed, add it to cluster.tfvars and apply its stacks without asking.");
+  consent.add_auto_approve(flags,
+                           "If the application must be listed, add it to cluster.tfvars and apply that without asking. "
+                           "Other changes stop the deploy.");
   flags.boolean("dry-run", &options.is_dry_run,
                 "Show what differs from the running version. Build and change nothing.");
   command.add_wait_flags();
@@ -253,12 +254,11 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     if (!options.is_dry_run) options.commit = commit_of(context, FolderFlags::path_in(command.rest));
     if (!command.json && !command.cluster_name) {
       options.list = [&](const cluster::MissingListing& missing) {
-        return offer_listing(context, directory, missing, is_approved);
+        return offer_listing(context, directory, missing, consent);
       };
     }
-    options.with_signals = [&](const cluster::DeployOptions::Step& step, bool has_changed) {
-      Signals signals(context);
-      signals.has_changed = has_changed;
+    options.with_signals = [&](const cluster::DeployOptions::Step& step) {
+      const Signals signals(context);
       return step();
     };
     Apps apps = TRY(Apps::open(directory, command.cluster_name, !options.is_dry_run));
@@ -344,16 +344,16 @@ int apps_maintenance_command(Context& context, const Arguments& arguments) {
 }
 
 int apps_remove_command(Context& context, const Arguments& arguments) {
-  bool is_approved = false;
+  cluster::Consent consent;
   Flags flags("apps remove [options] NAME",
               "Stops an application and removes its services, configs and secrets from the nodes. Its volumes and "
               "versions are kept, and its scales are forgotten. To restore it, run \"terrace apps rollback NAME\".");
   AppsCommand command(context, flags);
-  flags.boolean("auto-approve", &is_approved, "Don't ask for confirmation.");
+  consent.add_auto_approve(flags);
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    return command.await(apps, TRY(cluster::remove_app(apps, command.rest[0], is_approved)));
+    return command.await(apps, TRY(cluster::remove_app(apps, command.rest[0], consent)));
   });
 }
 

@@ -23,8 +23,8 @@ Status<> write_values(FileSystem& files, const std::string& planned, const std::
 }  // namespace
 
 Status<> offer_listing(Context& context, cluster::Directory& directory, const cluster::MissingListing& missing,
-                       bool is_approved) {
-  if (!is_approved && (!context.terminal.input_is_terminal() || !may_ask(context)))
+                       cluster::Consent consent) {
+  if (!consent.auto_approve && (!context.terminal.input_is_terminal() || !may_ask(context)))
     return fail_with(Error::kRefused, missing.error.message,
                      missing.error.detail + "\n\nWith -auto-approve, the deploy does both.");
   const std::string text =
@@ -34,7 +34,7 @@ Status<> offer_listing(Context& context, cluster::Directory& directory, const cl
   RunFlags flags;
   flags.is_up = true;
   flags.listed_app = missing.app;
-  flags.consent.auto_approve = is_approved;
+  flags.consent = consent;
   directory.reporter.say(missing.reason + (values->empty() ? "" : " With this plan, cluster.tfvars gets:"));
   for (const auto& [name, expression] : *values) {
     directory.reporter.say(fmt::format("  {} = {}", name, expression));

@@ -74,7 +74,7 @@ int apps_import_command(Context& context, const Arguments& arguments) {
       "After the upload, this is a restore: the application is stopped and backed up first, and runs its "
       "migrations afterwards. It needs restic on this machine. After an interruption, run the same command again.");
   AppsCommand command(context, flags);
-  add_consent_flags(flags, options.consent);
+  add_restore_flags(flags, &options.skips_backup, options.consent);
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   options.app = command.rest[0];
@@ -99,7 +99,7 @@ int apps_copy_command(Context& context, const Arguments& arguments) {
              "The files' mode, such as 644. By default they keep theirs.");
   flags.text("folder-mode", &options.files.folder_mode, "MODE", "The same for folders, such as 755.");
   flags.list("node", &nodes, "INSTANCE", "Take this node's copy, if the volume has several.");
-  add_consent_flags(flags, options.consent);
+  add_restore_flags(flags, &options.skips_backup, options.consent);
   command.add_wait_flags(kDataJobTimeout);
   if (auto code = command.parse(arguments)) return *code;
   const RE2 volume("([^/.:][^/:]*):([^/:]+)");
@@ -114,7 +114,7 @@ int apps_copy_command(Context& context, const Arguments& arguments) {
   if (!context.check(node)) return 1;
   options.node = *node;
   if (is_in) return context.check(check_file_options(options)) ? run_import(context, command, options) : 1;
-  if (options.files != ImportedData() || options.consent.skips_backup || command.detach)
+  if (options.files != ImportedData() || options.skips_backup || command.detach)
     return context.fail("An option is only for a copy into a volume",
                         "Leave out -owner, -file-mode, -folder-mode, -skip-backup and -detach. The files keep their "
                         "modes, and their owners if you are root.");

@@ -14,13 +14,13 @@ namespace {
 struct DatabaseFlags {
   std::string time;
   bool restores = false;
-  bool is_approved = false;
+  cluster::Consent consent = {};
 };
 
 // The restored server has the settings and the passwords of its time. Returns the exit code.
-int renew_restored_server(Context& context, const std::vector<std::string>& apps, bool is_approved) {
+int renew_restored_server(Context& context, const std::vector<std::string>& apps, cluster::Consent consent) {
   Arguments up = {"-only", "rds"};
-  if (is_approved) up.insert(up.begin(), "-auto-approve");
+  if (consent.auto_approve) up.insert(up.begin(), "-auto-approve");
   if (const int code = up_command(context, up); code != 0) return code;
   int worst = 0;
   for (const std::string& app : apps)
@@ -36,7 +36,7 @@ int run_database_command(Context& context, const DatabaseFlags& flags, const Arg
     TRY(cluster::may_change(directory));
     engine = TRY(cluster::choose_engine(directory.values(), rest.empty() ? "" : rest[0]));
     region = directory.values().region;
-    if (flags.restores) TRY(cluster::restore_server(directory, engine, flags.time, flags.is_approved));
+    if (flags.restores) TRY(cluster::restore_server(directory, engine, flags.time, flags.consent));
     context.has_changed = flags.restores;
     old = TRY(cluster::adopt_server(directory, engine));
     context.has_changed = true;
@@ -48,7 +48,7 @@ int run_database_command(Context& context, const DatabaseFlags& flags, const Arg
     return {};
   });
   if (adopted != 0) return adopted;
-  const int renewed = renew_restored_server(context, apps, flags.is_approved);
+  const int renewed = renew_restored_server(context, apps, flags.consent);
   if (!apps.empty())
     context.print(
         "\nNo migration has run. If one ran after that time, repeat it with \"terrace apps run NAME SERVICE\".\n");
@@ -74,7 +74,7 @@ int restore_database_command(Context& context, const Arguments& arguments) {
       "present one, and is then adopted. The present server stays until you delete it. After an interruption, run "
       "the same command again.");
   flags.text("time", &chosen.time, "TIME", "Such as 2026-12-24T03:00:00Z. Defaults to the latest restorable time.");
-  flags.boolean("auto-approve", &chosen.is_approved, "Don't ask for confirmation.");
+  chosen.consent.add_auto_approve(flags);
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_database_command(context, chosen, rest);
@@ -85,7 +85,7 @@ int adopt_database_command(Context& context, const Arguments& arguments) {
   Flags flags("database adopt [options] [ENGINE]",
               "Puts the server that is now called CLUSTER-ENGINE into the state, applies the stack rds, and renews the "
               "applications' passwords. Use it after you have restored a server by hand.");
-  flags.boolean("auto-approve", &chosen.is_approved, "Don't ask for confirmation.");
+  chosen.consent.add_auto_approve(flags);
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_database_command(context, chosen, rest);
