@@ -5,6 +5,7 @@
 #include "aws/provider/table.h"
 #include "aws/types/route53/record_values.h"
 #include "aws/types/route53/route53.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 
 namespace terrace::aws::types::aws_route53_record {
@@ -313,7 +314,7 @@ Task<bool> has_new_owner(Context& c, const Json& attributes, const std::string& 
 // ACM has one record for all of an account's certificates of a name, in any region.
 bool is_shared_validation(const Context& c) {
   return c.backend.shares_public_zones && flag_at(c.prior, "allow_overwrite") &&
-         is_acm_validation(text_at(c.prior, "type"), list_at(c.prior, "records").dump());
+         is_acm_validation(text_at(c.prior, "type"), json_text(list_at(c.prior, "records")));
 }
 
 Task<bool> read(Context& c) {
