@@ -106,8 +106,10 @@ Status<> FirstRun::after_approval(ClusterLock* lock) {
 }
 
 void FirstRun::close() {
-  if (has_secrets_to_publish_ && has_new_key_ && directory_.reporter.check_interrupt().ok())
-    discard_ssh_key(directory_);
+  if (!has_secrets_to_publish_ || !has_new_key_) return;
+  if (directory_.reporter.check_interrupt().ok()) return discard_ssh_key(directory_);
+  // After Ctrl-C, AWS can't be asked whether another run has published the key.
+  directory_.reporter.note(fmt::format("The new key {} stays for the next run.", key_path(directory_.values().name)));
 }
 
 Result<std::string> FirstRun::passphrase(bool is_new) {
