@@ -163,7 +163,7 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
   app::narrow_restore(request, present.volumes);
   if (!is_deployed) {
     request.first.version = backup.version;
-    for (const auto& [name, service] : document.at("services").items()) request.first.scales[name] = 0;
+    for (const auto& [name, service] : app::read_services(version)) request.first.scales[name] = 0;
   }
   say("from the backup " + backup.id);
   const auto volumes_of = [&](const std::string& each) {
