@@ -11,7 +11,7 @@ import tempfile
 import user_cache
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LAST = "fe732cdc"  # the last release
+LAST = "f5ff2612"  # the last release
 
 
 def etcd(version: str) -> pathlib.Path:
@@ -37,13 +37,13 @@ def terrace(commit: str) -> pathlib.Path:
     return user_cache.built(f"releases/{commit}", lambda folder: build(commit, folder))
 
 
-def build_clone(source: pathlib.Path) -> None:
-    """Builds the programs and the agent's archive into build/dev of a clone. That preset compiles fastest."""
+def build_clone(source: pathlib.Path, preset: str) -> None:
+    """Builds the programs and the agent's archive into build/PRESET of a clone."""
     # With these, the compiler's cache has the sources that are the same as in another clone.
     environment = os.environ | {"CCACHE_BASEDIR": str(source), "CCACHE_NOHASHDIR": "1"}
     for command in (
-        ["cmake", "--preset=dev"],
-        ["cmake", "--build", "--preset=dev", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
+        ["cmake", f"--preset={preset}"],
+        ["cmake", "--build", f"--preset={preset}", f"--parallel={os.cpu_count()}", "--target", "terrace", "agent"],
     ):
         done = subprocess.run(
             command, cwd=source, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
@@ -58,10 +58,12 @@ def build(commit: str, folder: pathlib.Path) -> None:
         source, programs = pathlib.Path(work, "source"), pathlib.Path(work, "programs")
         subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, source], check=True)
         subprocess.run(["git", "checkout", "--quiet", "--detach", commit], cwd=source, check=True)
-        build_clone(source)
+        # The compiler's cache has the last release from its own checks. Others compile fastest without optimisation.
+        preset = "release" if commit == LAST else "dev"
+        build_clone(source, preset)
         programs.mkdir()
         for name in ("terrace", "terraced", "terraced.tar.gz"):
-            shutil.copy(source / "build/dev" / name, programs)
+            shutil.copy(source / "build" / preset / name, programs)
         programs.rename(folder)
 
 

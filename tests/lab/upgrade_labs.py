@@ -12,6 +12,7 @@ from collections.abc import Iterator
 
 import lab
 import lab_booted
+import public_shop
 import releases
 import swarm
 from polling import until
@@ -20,6 +21,7 @@ IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
 RELEASE, OLD_ETCD = "d128274", "3.5.36"
 (NEW_ETCD,) = re.findall(r":v(\S+)", (releases.ROOT / "platform" / IMAGE_FILE).read_text())
 BEFORE_BACKUPS = "9173c602"  # the last release without them
+BEFORE_SNAPSHOTS = "fe732cdc"  # the last release whose workers have ext4
 
 
 def versions(one: lab.Lab) -> list[str | None]:
@@ -73,11 +75,11 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
 class ReleasedCluster(lab_booted.BootedSwarm):
     """A cluster that a release makes on nodes that boot, with a web server on each worker."""
 
-    def __init__(self, release: str, etcd: str) -> None:
+    def __init__(self, release: str, etcd: str, *options: str) -> None:
         self.old = str(releases.terrace(release) / "terrace")
         for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
-        super().__init__("-empty", *["-backups"] * (release not in (RELEASE, BEFORE_BACKUPS)))
+        super().__init__("-empty", *options, *["-backups"] * (release not in (RELEASE, BEFORE_BACKUPS)))
 
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
@@ -111,8 +113,8 @@ class ReleasedCluster(lab_booted.BootedSwarm):
 
 
 class UpgradeCase(lab.LabCase):
-    def create(self, release: str, etcd: str, members: int, workers: int) -> None:
-        self.one = ReleasedCluster(release, etcd)
+    def create(self, release: str, etcd: str, members: int, workers: int, *options: str) -> None:
+        self.one = ReleasedCluster(release, etcd, *options)
         self.addCleanup(self.one.close)
         self.one.create(members, workers)
         self.members = members
@@ -168,7 +170,7 @@ class DatabaseCase(UpgradeCase):
         self.assertGreater(answered, 100)
 
 
-class FromTheLastRelease(DatabaseCase):
+class BackupsCase(DatabaseCase):
     def in_volume(self, script: str) -> str:
         return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
 
@@ -177,13 +179,115 @@ class FromTheLastRelease(DatabaseCase):
         born, changed = self.in_volume("stat -c '%.3W %.3Y' ../../terrace-dump-db.snapshot/_data").split()
         return float(changed) > float(born) + 0.1  # the snapshot has been in this folder
 
-    def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
-        self.create(releases.LAST, releases.etcd_version(releases.LAST), members=1, workers=1)
-        one = self.one
-        self.deploy_database(one.old)
+    def back_up_and_write(self) -> None:
+        self.deploy_database(self.one.old)
         self.in_volume("echo saved >mark")
-        one.run("exec", one.old, "apps", "backup", "db")
+        self.one.run("exec", self.one.old, "apps", "backup", "db")
         self.in_volume("echo later >mark")
+
+    def check_ledger(self) -> str:
+        """Returns the ID of the release's backup."""
+        one = self.one
+        (copy,) = json.loads(one.terrace("apps", "volumes", "-json"))["volumes"]
+        self.assertEqual((copy["state"], copy["services"], "backed_up" in copy), ("in-use", ["db"], True))
+        self.assertIn("db_data", one.run("exec", one.old, "roll", "-dry-run", "-all", "worker"))
+        (first,) = json.loads(one.terrace("apps", "backups", "-json", "db"))
+        self.assertIn("db_data", one.terrace("roll", "-dry-run", "worker"))
+        return str(first["id"])
+
+    def reboot_worker(self, file_system: str) -> None:
+        one = self.one
+        self.assertEqual(one.answers()[1], [])
+        one.reboot(max(one.nodes("worker")))
+        until("the upgraded node runs its new agent", lambda: one.runs_new_agent(max(one.nodes("worker"))), 120)
+        one.until_answers(1)
+        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), f"later\n{file_system}\n")
+        one.ask_any()
+
+    def roll_and_restore(self, first: str) -> None:
+        one = self.one
+        self.roll_workers("-all")
+        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
+        self.assertTrue(self.backs_up_from_snapshot())
+        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db", first)
+        self.assertEqual(self.in_volume("cat mark"), "saved\n")
+        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
+        self.assertEqual(self.in_volume("cat mark"), "later\n")
+
+
+class FromTheLastRelease(BackupsCase):
+    def add_shop(self) -> str:
+        """The release deploys a listed, public application with secrets and a config. Returns its folder."""
+        one, folder = self.one, pathlib.Path(self.one.folder.name, "shop")
+        folder.mkdir()
+        one.push(public_shop.save_image(folder.parent))
+        with open(one.cwd / "cluster.tfvars", "a") as values:
+            values.write('public_https = true\ndomain = "lab.localhost"\napplications = { shop = {} }\n')
+        one.run("exec", one.old, "up", "-auto-approve", "-no-wait", "https", "applications")
+        compose = public_shop.compose(1, replicas=1)
+        web = compose["services"]["web"]
+        web |= {"secrets": ["word"], "configs": ["note"], "tmpfs": ["/scratch:mode=700"], "mem_limit": "64m"}
+        compose["services"]["queue"] = {
+            "image": "shop:1",
+            "command": ["sh", "-c", "sleep 9999"],
+            "stop_signal": "SIGKILL",
+            "environment": {"WORD": "secret://word"},
+            "depends_on": {"web": {"condition": "service_healthy"}},
+            "deploy": {"endpoint_mode": "dnsrr"},
+        }
+        compose |= {"secrets": {"word": {"file": "word.txt"}}, "configs": {"note": {"content": "a note"}}}
+        (folder / "word.txt").write_text("open sesame")
+        (folder / "compose.yaml").write_text(json.dumps(compose))
+        one.run("exec", one.old, "apps", "deploy", str(folder))
+        return str(folder)
+
+    def swarm_tasks(self) -> dict[str, list[str]]:
+        """Returns the IDs of each service's tasks, with those that have ended or have yet to start."""
+        manager, tasks = max(self.one.nodes()), {}
+        for service in "web_web", "db_db", "shop_web", "shop_queue":
+            tasks[service] = sorted(self.one.docker(manager, "service", "ps", "--quiet", service).split())
+            self.assertTrue(tasks[service], service)
+        return tasks
+
+    def push_agent(self, worker: str) -> None:
+        one = self.one
+        started = functools.partial(one.sh, worker, "systemctl show --value --property=InvocationID terraced")
+        before = started().strip()
+        one.terrace("config", "push", "-auto-approve", "-now", "worker")
+        until("the agent has restarted", lambda: started().strip() not in ("", before), 180, one.logs)
+
+    def test_new_agents_restart_no_task_and_use_the_old_ledger_and_backup(self) -> None:
+        self.create(releases.LAST, releases.etcd_version(releases.LAST), 1, 1, "-https")
+        one = self.one
+        shop = self.add_shop()
+        self.back_up_and_write()
+        tasks = self.swarm_tasks()
+        self.assertFalse(any(map(one.runs_new_agent, one.all_nodes())))
+        self.upgrade()
+        with self.nothing_lost():
+            one.terrace("up", "-auto-approve", "existing")
+            one.terrace("roll", "-auto-approve", "etcd")
+        first = self.check_ledger()
+        self.assertTrue(self.backs_up_from_snapshot())  # with the old agent
+        with self.nothing_lost():
+            self.push_agent("worker-1")
+            # The new leader renders each application again.
+            self.deploy_database("terrace")
+            for folder in one.application("web", 1), shop:
+                one.terrace("apps", "deploy", folder)
+        self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
+        self.assertEqual(self.swarm_tasks(), tasks)
+
+        one.terrace("apps", "remove", "-auto-approve", "shop")
+        self.reboot_worker("btrfs")
+        self.roll_and_restore(first)
+
+
+class FromBeforeSnapshots(BackupsCase):
+    def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
+        self.create(BEFORE_SNAPSHOTS, releases.etcd_version(BEFORE_SNAPSHOTS), members=1, workers=1)
+        one = self.one
+        self.back_up_and_write()
         self.upgrade()
         vault = pathlib.Path(one.folder.name, "vault")
         vault.mkdir()
@@ -192,27 +296,10 @@ class FromTheLastRelease(DatabaseCase):
         with self.nothing_lost():
             one.terrace("roll", "-auto-approve", "etcd")
             self.deploy_database("terrace")
-        (copy,) = json.loads(one.terrace("apps", "volumes", "-json"))["volumes"]
-        self.assertEqual((copy["state"], copy["services"], "backed_up" in copy), ("in-use", ["db"], True))
-        self.assertIn("db_data", one.run("exec", one.old, "roll", "-dry-run", "-all", "worker"))
-        (first,) = json.loads(one.terrace("apps", "backups", "-json", "db"))
-        self.assertIn("db_data", one.terrace("roll", "-dry-run", "worker"))
+        first = self.check_ledger()
         self.assertFalse(self.backs_up_from_snapshot())  # with the old agent
-
-        self.assertEqual(one.answers()[1], [])
-        one.reboot(max(one.nodes("worker")))
-        until("the upgraded node runs its new agent", lambda: one.runs_new_agent(max(one.nodes("worker"))), 120)
-        one.until_answers(1)
-        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\next2/ext3\n")
-
-        one.ask_any()
-        self.roll_workers("-all")
-        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
-        self.assertTrue(self.backs_up_from_snapshot())
-        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db", first["id"])
-        self.assertEqual(self.in_volume("cat mark"), "saved\n")
-        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
-        self.assertEqual(self.in_volume("cat mark"), "later\n")
+        self.reboot_worker("ext2/ext3")
+        self.roll_and_restore(first)
 
 
 class FromBeforeBackups(DatabaseCase):

@@ -2,8 +2,10 @@
 nodes' reports. health_labs.py does the same with real nodes."""
 
 import json
+import pathlib
 import re
 import signal
+import tempfile
 import unittest
 import urllib.request
 
@@ -58,6 +60,9 @@ class Health(Reports, unittest.TestCase):
         for line in "top", "history shop", "restart shop", "maintenance shop on", "logs shop -requests":
             self.assertIn("too old", self.terrace("apps", *line.split(), expect=1))
         self.assertIn('"complete": false', self.terrace("events", "-json"))
+        vault = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="vault-")), "compose.yaml")
+        vault.write_text('services: {web: {image: a, environment: {A: "secret://a"}}}')
+        self.assertIn("too old for secret://", self.terrace("apps", "deploy", "-name=vault", str(vault), expect=1))
 
     def test_a_cluster_that_does_not_exist_is_not_healthy(self) -> None:
         self.assertIn("The cluster has no etcd nodes", self.before)

@@ -155,18 +155,31 @@ class Checks(Case):
             template.write_text(shipped.replace('"storage": {', f'"storage": {{"links": {links},'))
             self.assertIn(("error", place), self.plan(expect=1))
 
+    def record_as_uploaded(self, settings: dict[str, str]) -> None:
+        """Adds settings to the daemon.json in the workers' state, as a release that did not check them has done."""
+        path = self.cluster.directory / "stacks/worker/terraform.tfstate"
+        state = json.loads(path.read_text())
+        (resource,) = (e for e in state["resources"] if (e["type"], e["name"]) == ("aws_s3_object", "node_config"))
+        attributes = resource["instances"][0]["attributes"]
+        document = json.loads(attributes["content"])
+        (file,) = (each for each in document["storage"]["files"] if each["path"] == "/etc/docker/daemon.json")
+        kind, _, encoded = file["contents"]["source"].partition(",")
+        merged = json.dumps(json.loads(base64.b64decode(encoded)) | settings)
+        file["contents"] = {"source": f"{kind},{base64.b64encode(merged.encode()).decode()}"}
+        attributes["content"] = json.dumps(document)
+        path.write_text(json.dumps(state))
+
     def test_a_setting_that_nodes_already_have_stops_no_other_change(self) -> None:
-        put(self.cluster.directory, {DAEMON_JSON: '{"data-root": "/opt/data/docker"}'})
-        command = [releases.terrace(releases.LAST) / "terrace", "up", "-auto-approve", "-only", "worker"]
-        environment = world.environment(self.moto.endpoint)
-        subprocess.run(command, cwd=self.cluster.directory, env=environment, capture_output=True, check=True)
+        setting = {"data-root": "/opt/data/docker"}
+        self.record_as_uploaded(setting)
+        put(self.cluster.directory, {DAEMON_JSON: json.dumps(setting)})
         put(self.cluster.directory, {"worker/files/etc/motd": "a\n"})
         self.assertEqual(self.plan(), {("warning", f"{DAEMON_JSON}:1")})
         put(self.cluster.directory, {DAEMON_JSON: '{"data-root": "/var/docker"}'})
         self.assertEqual(self.plan(expect=1), {("error", f"{DAEMON_JSON}:1")})
 
     def test_the_files_of_each_release_pass(self) -> None:
-        for commit in "83f99f6", "d128274", "9173c602", "fe732cdc", "5f784695":
+        for commit in "83f99f6", "d128274", "9173c602", "fe732cdc", "5f784695", "f5ff2612":
             old = self.enterContext(tempfile.TemporaryDirectory(prefix="platform-"))
             archive = subprocess.check_output(["git", "archive", f"{commit}:platform"], cwd=releases.ROOT)
             subprocess.run(["tar", "-x", "-C", old], input=archive, check=True)
