@@ -105,7 +105,7 @@ class ReleasedCluster(lab_booted.BootedSwarm):
 
     def tasks(self) -> dict[str, str]:
         """Returns the running containers of each worker."""
-        return {worker: self.docker(worker, "ps", "--quiet") for worker in self.nodes("worker")}
+        return {worker: self.docker(worker, "ps", "--format={{.ID}} {{.Names}}") for worker in self.nodes("worker")}
 
     def runs_new_agent(self, node: str) -> bool:
         new = hashlib.sha256(pathlib.Path(lab.TERRACE).with_name("terraced.tar.gz").read_bytes()).hexdigest()
@@ -226,7 +226,7 @@ class FromTheLastRelease(BackupsCase):
         one.run("exec", one.old, "up", "-auto-approve", "-no-wait", "https", "applications")
         compose = public_shop.compose(1, replicas=1)
         web = compose["services"]["web"]
-        web |= {"secrets": ["word"], "configs": ["note"], "tmpfs": ["/scratch:mode=700"], "mem_limit": "64m"}
+        web |= {"secrets": ["word"], "configs": ["note"], "tmpfs": ["/scratch"], "mem_limit": "64m"}
         compose["services"]["queue"] = {
             "image": "shop:1",
             "command": ["sh", "-c", "sleep 9999"],
