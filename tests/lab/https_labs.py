@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 
 import lab
 import public_shop
@@ -19,9 +20,12 @@ CLIENT = pathlib.Path(lab.__file__).with_name("https_client.py")
 
 
 class HttpsCase(AppsCase):
+    managers = 1
+
     def begin_with_shop(self, workers: int) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        self.begin("-size=1", f"-workers={workers}", "-https", f"-preload={public_shop.save_image(self.folder)}")
+        image = public_shop.save_image(self.folder)
+        self.begin(f"-size={self.managers}", f"-workers={workers}", "-https", f"-preload={image}")
 
     def deploy(self, version: int, replicas: int = 2, name: str = "shop", host: str = HOST, expect: int = 0) -> str:
         folder = self.write_app(name, public_shop.compose(version, replicas, host))
@@ -128,14 +132,46 @@ class PublicRoutes(HttpsCase):
 
 
 class PublicRolls(ReplicasCase):
-    def test_no_request_is_lost(self) -> None:
-        def reboot() -> None:
-            self.swarm.run("reboot", "worker")
-            until("both have rebooted", lambda: all(e["boots"] == 2 for e in self.swarm.nodes("worker").values()), 400)
-            self.until_proxies_serve()
+    managers = 3
 
-        self.counted("a reboot of both workers", reboot, self.hosts)
-        self.counted("a roll", lambda: self.terrace("roll", "-auto-approve", "-all", "worker"), self.hosts)
+    def reboot(self) -> None:
+        self.swarm.run("reboot", "worker")
+        until("both have rebooted", lambda: all(e["boots"] == 2 for e in self.swarm.nodes("worker").values()), 400)
+        self.until_proxies_serve()
+
+    def publish_a_port(self) -> None:
+        """Deploys two copies of a web server with a port of their workers."""
+        web = swarm.COMPOSE["services"]["web"] | {
+            "image": "shop:1",
+            "stop_signal": "SIGKILL",
+            "configs": [{"source": "answer", "target": "/etc/answer"}],
+            "deploy": {"endpoint_mode": "dnsrr", "replicas": 2},
+        }
+        compose = {"services": {"web": web}, "configs": {"answer": {"content": "version 1\n"}}}
+        self.terrace("apps", "deploy", self.write_app("web", compose))
+
+    def roll(self) -> None:
+        began = time.monotonic()
+        self.assertIn("2 nodes of lab-worker replaced", self.terrace("roll", "-auto-approve", "worker"))
+        lab.note("roll both workers to a new image", None, time.monotonic() - began)
+
+    def test_no_request_is_lost(self) -> None:
+        self.counted("a reboot of both workers", self.reboot, self.hosts)
+        self.publish_a_port()
+        self.swarm.ask_any()
+        self.set_value("image_id", '"ami-0123456789abcdef1"')
+        self.terrace("up", "-auto-approve", "-only", "worker")
+        self.counted("a roll", self.roll, self.hosts)
+        self.swarm.until_answers(1)
+        # A power cut may lose public requests, but one copy of the web server answers.
+        for node in min(self.swarm.nodes("worker")), "leader":
+            self.swarm.run("kill", node)
+            self.swarm.until_joined(self.managers, 300)
+            self.swarm.until_answers(1)
+        answered, lost = self.swarm.answers()
+        print(f"a roll and two power cuts, a published port: {answered} requests, {len(lost)} lost", flush=True)
+        self.assertEqual(lost, [])
+        self.assertGreater(answered, 100)
 
 
 class PublicFaults(HttpsCase):

@@ -1,5 +1,5 @@
-"""Applications on real Docker Engines: the starter applications, deploys with faults, rolls, and a worker group that
-scales with the load.
+"""Applications on real Docker Engines: the starter applications, deploys with faults, and a worker group that scales
+with the load.
 
 The lab reaches no registry, so images are built from Debian's packages of the same programs, and from kaniko as Go
 builds it. Debian has neither Jenkins nor Grafana. A web server replaces them, which only shows that their Compose
@@ -300,37 +300,6 @@ class Disturbed(AppsCase):
             )
             self.swarm.until_answers(version)
             lab.note(f"in the middle of a deploy {case}", None, time.monotonic() - began)
-
-
-class Rolling(AppsCase):
-    def roll(self, *words, expect=0):
-        command = self.in_background("roll", "-auto-approve", *words, "worker")
-        until("the roll ends", lambda: self.supply_images() or command.poll() is not None, 900)
-        said = command.stdout.read()
-        self.assertEqual(command.returncode, expect, said)
-        return said
-
-    def test_two_copies_answer_all_the_time(self):
-        self.begin("-size=3", "-workers=2")
-        self.supply_images()
-        self.terrace("apps", "deploy", self.web(1, replicas=2))
-        self.swarm.ask_any()
-        for node in "worker-1", "leader":
-            self.swarm.run("kill", node)
-            self.swarm.until_joined(3, 300)
-            self.swarm.until_answers(1)
-        self.set_value("image_id", '"ami-0123456789abcdef1"')
-        self.terrace("up", "-auto-approve", "-only", "worker")
-        began = time.monotonic()
-        self.assertIn("2 nodes of lab-worker replaced", self.roll())
-        answered, failed = self.swarm.answers()
-        lab.note(
-            f"roll both workers to a new image ({answered} requests since the deploy, {len(failed)} lost)",
-            None,
-            time.monotonic() - began,
-        )
-        self.assertEqual(failed, [])
-        self.assertGreater(answered, 100)
 
 
 class FollowingTheLoad(AppsCase):

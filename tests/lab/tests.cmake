@@ -6,15 +6,15 @@ endif()
 # `check all` runs these classes: deploys, volumes, rolls, upgrades, and the installed program. The others have the
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
-  KeepingData PublicRolls Rolling FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape
-  SmallNodes Cloned FromSource Drill)
+  KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
+  Cloned FromSource Drill)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
-  Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys Drill)
+  Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys PublicRolls Drill)
 # These start last, so that no long case runs alone at the end.
-set(short_classes DebiansVersions Rolling)
+set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
 set(idle_classes Silence KeepingData BadUpdate)
 # These emulate processors, and take two slots.
