@@ -204,14 +204,16 @@ class BackupsCase(DatabaseCase):
         self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), f"later\n{file_system}\n")
         one.ask_any()
 
-    def roll_and_restore(self, first: str) -> None:
+    def roll_and_restore(self, first: str, *flags: str) -> None:
+        """The release restores its own backup, and then one of the new agents."""
         one = self.one
+        restore = "exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", *flags, "db"
         self.roll_workers("-all")
         self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
         self.assertTrue(self.backs_up_from_snapshot())
-        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db", first)
+        one.run(*restore, first)
         self.assertEqual(self.in_volume("cat mark"), "saved\n")
-        one.run("exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "db")
+        one.run(*restore)
         self.assertEqual(self.in_volume("cat mark"), "later\n")
 
 
@@ -280,7 +282,7 @@ class FromTheLastRelease(BackupsCase):
 
         one.terrace("apps", "remove", "-auto-approve", "shop")
         self.reboot_worker("btrfs")
-        self.roll_and_restore(first)
+        self.roll_and_restore(first, "-allow-data-loss")
 
 
 class FromBeforeSnapshots(BackupsCase):
