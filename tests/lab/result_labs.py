@@ -34,8 +34,13 @@ class ResultCase(HttpsCase):
 
 
 class Redeploys(ResultCase):
-    def test_replicas_are_spread_after_each_deploy_and_slow_requests_finish(self) -> None:
+    def test_each_deploy_has_its_result(self) -> None:
         self.begin_with_shop(2)
+        self.replicas_are_spread_after_each_deploy_and_slow_requests_finish()
+        self.terrace("apps", "remove", "-auto-approve", "shop")
+        self.a_first_version_a_secret_and_a_hotfix()
+
+    def replicas_are_spread_after_each_deploy_and_slow_requests_finish(self) -> None:
         compose = public_shop.compose(1)
         web = compose["services"]["web"]
 
@@ -66,8 +71,7 @@ class Redeploys(ResultCase):
             self.deploy(2)
             self.assertEqual(slow.result(), "late\n 200")
 
-    def test_a_first_version_a_secret_and_a_hotfix(self) -> None:
-        self.begin_with_shop(2)
+    def a_first_version_a_secret_and_a_hotfix(self) -> None:
         picky = DATABASE | {"image": "shop:1", "command": PICKY, "secrets": ["key"]}
         database = DATABASE | {"image": "shop:1", "volumes": ["data:/data"]}
         parts: dict[str, Any] = {"secrets": {"key": {"external": True}}, "volumes": {"data": {}}}
