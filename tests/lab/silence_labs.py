@@ -108,17 +108,13 @@ class Silence(DataCase):
         until("the shop runs", lambda: self.app("shop")["state"] == "running", 120)
         lab.note(f"{node} was {fault.__name__} for {LONG} s", None, time.monotonic() - began)
 
-    def test_the_manager_is_cut_off(self) -> None:
-        self.restarts_nothing(self.cut, "etcd-1")
-        self.restarts_in_turn(self.cut, "etcd-1")
-
-    def test_the_manager_is_frozen(self) -> None:
-        self.restarts_nothing(self.frozen, "etcd-1")
-        self.restarts_in_turn(self.frozen, "etcd-1")
-
-    def test_the_worker_is_cut_off_and_then_frozen(self) -> None:
-        self.restarts_in_turn(self.cut, "worker-1")
-        self.restarts_in_turn(self.frozen, "worker-1")
+    def test_each_node_is_cut_off_and_frozen(self) -> None:
+        for fault in self.cut, self.frozen:
+            self.restarts_nothing(fault, "etcd-1")
+        for node in "etcd-1", "worker-1":
+            for fault in self.cut, self.frozen:
+                self.restarts_in_turn(fault, node)
+                self.swarm.until_joined(1)
 
 
 if __name__ == "__main__":
