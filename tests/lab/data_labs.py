@@ -46,8 +46,45 @@ class DataCase(AppsCase):
 
 
 class KeepingData(DataCase):
-    def test_a_database_stays_with_its_volume_until_its_node_is_terminated(self) -> None:
-        self.begin_with_image("-workers=2")
+    def test_volumes_outlast_changes_of_the_workers_and_of_the_swarm(self) -> None:
+        self.begin_with_image("-workers=1")
+        self.neither_rebalancing_nor_the_automatic_size_takes_a_volume()
+        self.keep_two_idle_workers()
+        self.a_database_stays_with_its_volume_until_its_node_is_terminated()
+        self.swarm.until_joined(1)
+        self.a_new_swarm_gets_its_volumes_and_its_shared_network_again()
+
+    def neither_rebalancing_nor_the_automatic_size_takes_a_volume(self) -> None:
+        small = {"resources": {"reservations": {"memory": "64M"}}, "replicas": 2}
+        stop_first = {"update_config": {"order": "stop-first"}}
+        database = with_deploy(DATABASE | {"volumes": ["data:/data"]}, **small, **stop_first)
+        web = with_deploy(DATABASE | {"tmpfs": ["/data"]}, **small, **stop_first)
+        self.deploy("wiki", {"db": database, "web": web}, volumes={"data": {}})
+        before = self.containers("wiki_db")
+        self.set_value("worker_size", "{ min = 1, desired = 3, max = 3 }")
+        self.terrace("up", "-auto-approve", "-only", "worker")
+        until("web is rebalanced", lambda: len(self.containers("wiki_web")) == 2, 300)
+        self.assertEqual(self.spec("wiki_web", ".Spec.UpdateConfig.Order"), "stop-first")
+        self.assertEqual(self.containers("wiki_db"), before)
+
+        # The database's node has the fewest tasks, and the others have room for them.
+        self.deploy("wiki", {"db": database, "web": with_deploy(web, replicas=12)}, volumes={"data": {}})
+        self.terrace("apps", "scale", "wiki", "db=1")
+        before = self.containers("wiki_db")
+        self.set_value("worker_size", "{ min = 1, desired = 1, max = 3, automatic = true }")
+        self.terrace("up", "-auto-approve", "-only", "worker")
+        began = time.monotonic()
+        until("the group shrinks", lambda: len(self.swarm.nodes("worker")) == 2, 1000)
+        lab.note("the automatic size terminates a worker without volumes", None, time.monotonic() - began)
+        self.assertEqual(self.containers("wiki_db"), before)
+
+    def keep_two_idle_workers(self) -> None:
+        self.set_value("worker_size", "{ min = 1, desired = 2, max = 3 }")
+        self.terrace("up", "-auto-approve", "-only", "worker")
+        self.terrace("apps", "remove", "-auto-approve", "wiki")
+        self.swarm.until_joined(1)
+
+    def a_database_stays_with_its_volume_until_its_node_is_terminated(self) -> None:
         database = DATABASE | {"volumes": ["data:/data"]}
         self.assertIn("is lost with its node", self.deploy("shop", {"db": database}, volumes={"data": {}}))
         first = self.containers("shop_db")
@@ -75,8 +112,7 @@ class KeepingData(DataCase):
         self.assertIn("without the data that it had", self.terrace("apps", "scale", "shop", "postgres=1"))
         self.assertNotIn("app_volume_empty", self.terrace("status", "-json", expect=None))
 
-    def test_a_new_swarm_gets_its_volumes_and_its_shared_network_again(self) -> None:
-        self.begin_with_image("-workers=2")
+    def a_new_swarm_gets_its_volumes_and_its_shared_network_again(self) -> None:
         self.deploy(
             "proxy",
             {"proxy": DATABASE | {"networks": ["edge"], "tmpfs": ["/data"]}},
@@ -90,31 +126,6 @@ class KeepingData(DataCase):
         until("it runs in a new swarm", lambda: self.containers("blog_db") not in ({}, before), 400)
         self.assertNotEqual(self.swarm.identity(), identity)
         self.assertEqual(self.read("blog_db", "/data/starts"), "start\n" * 2)
-
-    def test_neither_rebalancing_nor_the_automatic_size_takes_a_volume(self) -> None:
-        self.begin_with_image("-workers=1")
-        small = {"resources": {"reservations": {"memory": "64M"}}, "replicas": 2}
-        stop_first = {"update_config": {"order": "stop-first"}}
-        database = with_deploy(DATABASE | {"volumes": ["data:/data"]}, **small, **stop_first)
-        web = with_deploy(DATABASE | {"tmpfs": ["/data"]}, **small, **stop_first)
-        self.deploy("shop", {"db": database, "web": web}, volumes={"data": {}})
-        before = self.containers("shop_db")
-        self.set_value("worker_size", "{ min = 1, desired = 3, max = 3 }")
-        self.terrace("up", "-auto-approve", "-only", "worker")
-        until("web is rebalanced", lambda: len(self.containers("shop_web")) == 2, 300)
-        self.assertEqual(self.spec("shop_web", ".Spec.UpdateConfig.Order"), "stop-first")
-        self.assertEqual(self.containers("shop_db"), before)
-
-        # The database's node has the fewest tasks, and the others have room for them.
-        self.deploy("shop", {"db": database, "web": with_deploy(web, replicas=12)}, volumes={"data": {}})
-        self.terrace("apps", "scale", "shop", "db=1")
-        before = self.containers("shop_db")
-        self.set_value("worker_size", "{ min = 1, desired = 1, max = 3, automatic = true }")
-        self.terrace("up", "-auto-approve", "-only", "worker")
-        began = time.monotonic()
-        until("the group shrinks", lambda: len(self.swarm.nodes("worker")) == 2, 1000)
-        lab.note("the automatic size terminates a worker without volumes", None, time.monotonic() - began)
-        self.assertEqual(self.containers("shop_db"), before)
 
 
 if __name__ == "__main__":
