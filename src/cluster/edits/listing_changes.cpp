@@ -20,6 +20,10 @@ namespace {
 
 constexpr const char* kListedSettings = "aws_s3_object.settings[0]";
 constexpr const char* kManagersPolicy = "aws_iam_role_policy.managers[0]";
+// The platform's blocks in the stack rds: for all servers, and for each engine. Operators may have added others.
+constexpr const char* kServersBlocks = "aws_db_subnet_group.this aws_security_group.this";
+constexpr const char* kEnginesBlocks =
+    "aws_db_instance.this aws_vpc_security_group_ingress_rule.vpc terraform_data.life aws_route53_record.this";
 
 // Returns the statements of the managers' policy that don't depend on which applications have a database.
 nlohmann::json statements_without_databases(const lang::Value& policy) {
@@ -72,8 +76,9 @@ class ListingJudge {
     if (!has_database()) return false;
     if (stack == "route53") return creates_server_ && address.starts_with("aws_route53_zone.private");
     if (stack != "rds") return false;
-    const bool is_for_one_engine = address.find("[\"") != std::string::npos;
-    return is_for_one_engine ? address.find("[\"postgres") != std::string::npos : creates_server_;
+    if (has_word(kServersBlocks, address)) return creates_server_;
+    const size_t key = address.find("[\"postgres");
+    return key != std::string::npos && has_word(kEnginesBlocks, address.substr(0, key));
   }
 
   // Two objects name all applications. The settings' new content is not known yet, so the values stand for it.

@@ -256,6 +256,10 @@ class Listing(Case):
             "host_access", self.terrace(*deploy, "-auto-approve", self.project("root", cap_add=["ALL"]), expect=1)
         )
         self.assertEqual(self.on_terminal(*deploy, shop, steps=[(APPROVAL, "no\n")])[0], 1)
+        own = self.directory / "stacks/rds/own.tf"
+        own.write_text('resource "aws_iam_user" "own" {\n  name = "own"\n}\n')
+        self.assertIn("rds: aws_iam_user.own", self.terrace(*deploy, "-auto-approve", shop, expect=1))
+        own.unlink()
         self.assertEqual(self.values(), before)
 
         code, said = self.on_terminal(*deploy, shop, steps=[(APPROVAL, "yes\n")])
