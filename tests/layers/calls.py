@@ -27,7 +27,8 @@ class CallsTest(unittest.TestCase):
     def test_operations_print_nothing(self) -> None:
         printing = sources_with(r"\b(std::cout|std::cerr|f?printf\(|fmt::print\(|terminal\.print)")
         self.assertTrue(printing)
-        self.assertEqual({path for path in printing if path.startswith(("cluster/", "records/", "compose/", "app/"))}, set())
+        silent = "cluster/", "records/", "compose/", "app/"
+        self.assertEqual({path for path in printing if path.startswith(silent)}, set())
 
 
 if __name__ == "__main__":
