@@ -130,16 +130,24 @@ locals {
         Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*", "${local.cloudinit_arn}/etcd/settings/*"]
         Condition = local.own_buckets
       },
-      # It checks that its secrets exist, and stores those that come from files. It reads the applications' logs.
+      # It checks that its secrets exist, and stores those that come from files. It reads the applications' logs, and
+      # pushes their images. The pattern stands for the five actions that upload and download layers.
       {
-        Effect   = "Allow"
-        Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter", "logs:FilterLogEvents"]
-        Resource = ["${local.parameters}/apps/secrets/*", "arn:${local.partition}:logs:${var.region}:${local.account}:log-group:/${var.cluster_name}/apps/*"]
+        Effect = "Allow"
+        Action = [
+          "ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter", "logs:FilterLogEvents",
+          "ecr:*Layer*", "ecr:BatchGetImage", "ecr:PutImage",
+        ]
+        Resource = [
+          "${local.parameters}/apps/secrets/*",
+          "arn:${local.partition}:logs:${var.region}:${local.account}:log-group:/${var.cluster_name}/apps/*",
+          "arn:${local.partition}:ecr:${var.region}:${local.account}:repository/${var.cluster_name}/*",
+        ]
       },
-      # It wakes etcd's nodes with a tag, because they poll the bucket rarely while they are idle.
+      # It logs in to the registry. It wakes etcd's nodes with a tag, because they poll the bucket rarely while they are idle.
       {
         Effect   = "Allow"
-        Action   = ["autoscaling:DescribeAutoScalingGroups"]
+        Action   = ["autoscaling:DescribeAutoScalingGroups", "ecr:GetAuthorizationToken"]
         Resource = ["*"]
       },
       {

@@ -2,6 +2,7 @@
 leader is a real agent with a mock Docker Engine."""
 
 import contextlib
+import fnmatch
 import json
 import os
 import pathlib
@@ -35,6 +36,13 @@ SECRET = "services: {web: {image: web, secrets: [%s]}}\nsecrets: {%s: {%s}}\n"
 
 def with_secret(key, source="external: true"):
     return SECRET % (key, key, source)
+
+
+def allows(statement, action, resource):
+    return all(
+        any(fnmatch.fnmatchcase(wanted, each) for each in statement[part])
+        for part, wanted in (("Action", action), ("Resource", resource))
+    )
 
 
 class LoggingEngine(apps_engine.Engine):
@@ -211,6 +219,25 @@ services:
         self.assertIn("/harbor/apps/shop-eu has no matching lines", self.apps(user, "logs", "shop-eu"))
         shared = 'services: {web: {image: web, volumes: ["a:/a"]}}\nvolumes: {a: {labels: {terrace.shared: "true"}}}'
         self.assertIn("not a listed application", self.deploy(user, "blog", shared, expect=1))
+
+    def test_the_deployment_user_builds_the_pages_project(self):
+        iam = self.account.client("iam")
+        key = iam.create_access_key(UserName="harbor-deployment")["AccessKey"]
+        credentials = {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
+        given = mock_buildx.install(pathlib.Path(tempfile.mkdtemp(dir=self.root)))
+        user = world.Terrace(self.folder, self.operator.environment | credentials | given)
+        (self.folder / "Dockerfile").write_text("FROM scratch")
+        self.deploy(user, "shop-eu", COMPOSE, "-detach")
+
+        # The mock pushes nothing, so the policy is compared with the role's, whose push lab/FromSource tries.
+        policy = iam.get_user_policy(UserName="harbor-deployment", PolicyName="deployment")["PolicyDocument"]
+        role = iam.get_role_policy(RoleName="harbor-deploy-shop", PolicyName="deploy")["PolicyDocument"]
+        (push,) = (each for each in role["Statement"] if each["Sid"] == "PushImages")
+        for action in push["Action"]:
+            self.assertTrue(any(allows(each, action, push["Resource"][0]) for each in policy["Statement"]), action)
+        longest = json.dumps(policy, separators=(",", ":")).replace("harbor", "a" * 22)
+        longest = longest.replace("arn:aws:", "arn:aws-us-gov:").replace(world.REGION, "ap-southeast-2")
+        self.assertLessEqual(len(longest), 2048, "IAM's limit for a user")
 
     def test_logs_need_no_node(self):
         """No node has ever run the application news."""
