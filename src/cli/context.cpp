@@ -101,6 +101,7 @@ std::optional<int> Context::parse(Flags& flags, const Arguments& arguments, Argu
     terminal.print(flags.help());
     return 0;
   }
+  for (const std::string& warning : flags.warnings()) terminal.print_error(fmt::format("Warning: {}\n", warning));
   *rest = std::move(*parsed);
   return std::nullopt;
 }

@@ -48,6 +48,55 @@ std::string indented(std::string_view paragraphs, size_t indent, int width) {
 
 constexpr const char* kUnsetVariable = "If it comes from a variable, set that. Otherwise leave it out.";
 
+// An empty value or argument may come from a variable that a script has not set. It is refused where it could select
+// other data to change, or more of it. That leaves the commands that only read, and the flags that select no data.
+constexpr std::string_view kReadingCommands[] = {"alarms list",
+                                                 "apps",
+                                                 "apps backups",
+                                                 "apps check",
+                                                 "apps history",
+                                                 "apps logs",
+                                                 "apps secret list",
+                                                 "apps status",
+                                                 "apps top",
+                                                 "apps volumes",
+                                                 "autorepair status",
+                                                 "certs show",
+                                                 "cloudtrail show",
+                                                 "config diff",
+                                                 "config show",
+                                                 "console",
+                                                 "dashboard",
+                                                 "doctor",
+                                                 "elb-name",
+                                                 "events",
+                                                 "get",
+                                                 "graph",
+                                                 "image",
+                                                 "lab console",
+                                                 "lab status",
+                                                 "machines",
+                                                 "modules",
+                                                 "nodes",
+                                                 "output",
+                                                 "permissions",
+                                                 "plan",
+                                                 "providers",
+                                                 "show",
+                                                 "state list",
+                                                 "state show",
+                                                 "status",
+                                                 "validate"};
+constexpr const char* kFlagsWithoutData =
+    "allow-ssh-cidr app backup backup-out certs dns-zone domain file-mode folder-mode from-module identity image "
+    "json-into "
+    "junit-xml lockfile net-mirror os owner page platform region report test-directory to url user why";
+
+bool may_pass_empty(const std::string& command, const std::string& flag) {
+  return std::ranges::count(kReadingCommands, command) > 0 || has_word(kFlagsWithoutData, flag) ||
+         (command == "workspace new" && flag == "state");
+}
+
 std::string g_origin;
 
 // A value that names a file, as the working directory is now.
@@ -153,8 +202,7 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
     const std::string& argument = arguments[at];
     if (flags_ended || argument.size() < 2 || argument[0] != '-') {
       const bool may_be_foreign = !names.empty() && (passes_on_ || usage_.find("COMMAND") != std::string::npos);
-      if (argument.empty() && !may_be_foreign)
-        return Failure{fmt::format("argument {} is empty. {}", names.size() + 1, kUnsetVariable)};
+      if (argument.empty() && !may_be_foreign) TRY(take_empty(fmt::format("argument {}", names.size() + 1), ""));
       names.push_back(argument);
       flags_ended = flags_ended || passes_on_;
       continue;
@@ -198,8 +246,7 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
       if (++at == arguments.size()) return Failure{"flag needs an argument: -" + name};
       value = arguments[at];
     }
-    if (value->empty() && !flag->may_be_empty)
-      return Failure{fmt::format("the value of -{} is empty. {}", name, kUnsetVariable)};
+    if (value->empty() && !flag->may_be_empty) TRY(take_empty("the value of -" + name, name));
     // In "-var pw SECRET", any other error would repeat the value.
     if (lacks_value(flag->value, *value) && at + 1 < arguments.size() && !names_flag(arguments[at + 1]))
       return Failure{fmt::format("-{0} has no equals sign. Write -{0} NAME=VALUE as one argument.", name)};
@@ -209,6 +256,14 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
   }
   TRY(check_assignments(names));
   return names;
+}
+
+// `flag` is empty for an argument.
+Status<std::string> Flags::take_empty(const std::string& subject, const std::string& flag) {
+  const std::string sentences = fmt::format("{} is empty. {}", subject, kUnsetVariable);
+  if (!may_pass_empty(command_name(), flag)) return Failure{sentences};
+  warnings_.push_back(sentences);
+  return {};
 }
 
 bool Flags::names_flag(const std::string& argument) const {

@@ -39,8 +39,8 @@ class Flags {
   // Called in the order of the command line.
   Flags& call(std::string name, std::function<void(std::string)> target, std::string value, std::string help);
 
-  // An empty value or argument is refused: it may come from a variable that a script has not set. This exempts the
-  // last flag, whose help text then says what an empty value means.
+  // An empty value or argument is refused or warned of: it may come from a variable that a script has not set. This
+  // exempts the last flag, whose help text then says what an empty value means.
   Flags& may_be_empty();
 
   // From the first name on everything belongs to another program.
@@ -70,6 +70,7 @@ class Flags {
   // Compares the number of arguments with the usage line, such as "apps rollback [options] NAME [VERSION]".
   // The error repeats no argument, because a surplus one may be a secret.
   Status<> check_count(const Arguments& given) const;
+  const std::vector<std::string>& warnings() const { return warnings_; }  // of parse()
   bool wants_help() const { return wants_help_; }
   std::string help() const;
 
@@ -86,12 +87,14 @@ class Flags {
     bool may_be_empty = false;
   };
   Flags& add(Flag flag);
+  Status<std::string> take_empty(const std::string& subject, const std::string& flag);
   bool names_flag(const std::string& argument) const;
   Status<std::string> check_assignments(const Arguments& names) const;
 
   std::string usage_;
   std::string description_;
   std::vector<Flag> flags_;
+  std::vector<std::string> warnings_;
   std::string surplus_advice_;
   bool reads_secret_ = false;
   bool passes_on_ = false;

@@ -92,7 +92,7 @@ class Bucket(Case):
 
         s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
         self.cluster.set("protect_data", "true")
-        for wrong in "-into=", "-from=", "-certs=", "-node=", "-volume=", "", "-skip-backup", "-lost", "-database":
+        for wrong in "-into=", "-from=", "-node=", "-volume=", "", "-skip-backup", "-lost", "-database":
             self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", wrong, expect=1)
         unguarded = "apps", "restore", "-cluster=harbor", "-auto-approve", "-skip-backup", "-detach", "shop"
         self.assertIn("-allow-data-loss", self.terrace(*unguarded, expect=1))
