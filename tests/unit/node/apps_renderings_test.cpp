@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
+#include <re2/re2.h>
 
 #include "app/admission/admission.h"
 #include "app/admission/image_fit.h"
@@ -75,6 +76,15 @@ AppFiles stored_version(uint32_t seed) {
   return {{"compose.yaml", json_text(document)}};
 }
 
+// The release's confinement did not know the label terrace.colocate, and refused it.
+std::string verdict_of_the_release(const Listing& listing, Rendering rendering) {
+  RE2::GlobalReplace(&rendering.compose, "colocate", "colocated");
+  const Status<AppProblem> admitted = admit_rendering("shop", listing, rendering);
+  std::string summary = admitted.ok() ? "" : admitted.error().summary;
+  RE2::GlobalReplace(&summary, "colocated", "colocate");
+  return summary;
+}
+
 // Returns what the swarm leader makes of a version: its renderings, and what decides on their additions.
 std::string renderings_of(Composition whole, bool is_listed) {
   const Listing listing{
@@ -105,9 +115,8 @@ std::string renderings_of(Composition whole, bool is_listed) {
   for (const Composition& part : {whole, only_for_migrations(whole), with_services(whole, next_wave(whole, names))}) {
     const Result<Rendering, AppProblem> rendering = render("shop", "v", part, scales, secrets, additions);
     if (!rendering.ok()) return text + rendering.error().summary;
-    const Status<AppProblem> admitted = admit_rendering("shop", listing, *rendering);
     text += rendering->compose + json_text(Json{rendering->api_settings, rendering->fingerprints, rendering->configs}) +
-            (admitted.ok() ? "" : admitted.error().summary);
+            verdict_of_the_release(listing, *rendering);
   }
   return text;
 }
