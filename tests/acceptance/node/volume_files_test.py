@@ -257,6 +257,13 @@ class Files(unittest.TestCase):
         self.assert_saved(life)
         self.assertEqual({name: os.getxattr(life.home.volume, name) for name in saved}, saved)
 
+    def test_only_a_folder_of_dockers_is_erased(self) -> None:
+        for is_dockers in True, False:
+            life = self.calm_life(on_btrfs=is_dockers)
+            (life.home.volume / "file").write_text("data")
+            life.step(life.home, "erase")
+            self.assertEqual((life.home.volume / "file").exists(), not is_dockers)
+
     def test_a_trial_fetches_no_dump_that_the_disk_has_little_room_for(self) -> None:
         life = self.calm_life()
         room = shutil.disk_usage(life.home.root).free

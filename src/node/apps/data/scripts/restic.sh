@@ -152,7 +152,15 @@ restore() {
 }
 
 erase() {
-  find /volumes -mindepth 2 -maxdepth 2 -exec rm -rf {} +
+  find "$@" -mindepth 1 -maxdepth 1 -exec rm -rf {} +
+}
+
+# Returns whether a volume is a folder that Docker has made. Any other is a folder or a disk of the node, or a plugin's.
+# It may have other names, and "docker volume rm" leaves the first two alone as well.
+is_dockers() {
+  origin=$(awk -v target="$1" '$5 == target { origin = $4 } END { print origin }' /proc/self/mountinfo) ||
+    fail "the mounts can't be read"
+  [ "$origin" != "${origin%"/${1##*/}/_data"}" ]
 }
 
 # with_changed LETTERS COMMAND...: passes the paths that have one of these letters in the output of "restic diff".
@@ -167,7 +175,7 @@ with_changed() {
 # part of PREVIOUS, and have the same content in SNAPSHOT. Without PREVIOUS, no file is trusted.
 distrust_files() {
   if [ -z "${PREVIOUS:-}" ]; then
-    erase
+    erase /volumes/*
     return
   fi
   # It skips a folder that it can't read, and exits with 0.
@@ -250,8 +258,9 @@ swap() {
 case $1 in
   claim)
     for volume in $UNKNOWN; do
-      [ -z "$(find "/volumes/$volume" -mindepth 1 -maxdepth 1 ! -name $stage)" ] ||
-        fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
+      [ -n "$(find "/volumes/$volume" -mindepth 1 -maxdepth 1 ! -name $stage)" ] || continue
+      is_dockers "/volumes/$volume" || fail "the node's folder for $volume is not empty. Empty it there"
+      fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
     done
     ;;
   save) save_volumes ;;
@@ -297,7 +306,7 @@ case $1 in
     ;;
   swap) for volume in /volumes/*; do swap "$volume"; done ;;
   discard) discard && rm -rf /database/import ;;
-  erase) erase ;;
+  erase) for volume in /volumes/*; do ! is_dockers "$volume" || erase "$volume"; done ;;
   check)
     restic list snapshots --no-lock >/tmp/snapshots || { cat /tmp/snapshots && exit 1; }
     for id in $SNAPSHOTS; do
