@@ -62,7 +62,8 @@ struct Context {
   std::function<void(const Diagnostics&, const std::string&)> on_diagnostics = nullptr;
   // An earlier step of the command has changed something. Errors and interrupts then don't say that nothing was.
   bool has_changed = false;
-  Arguments typed = {};  // the command's arguments, whose values show() does not repeat
+  Arguments typed = {};    // the command's arguments, whose values show() does not repeat
+  std::string chdir = {};  // the value of that option
 
   // Diagnostics on standard error; warnings go to standard output, as Terraform's do, unless that is for a result.
   // `directory` is the configuration's, where it is not the working directory.

@@ -1,12 +1,17 @@
 #include "compose/builds.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "base/encoding.h"
 #include "base/file_system.h"
 #include "base/json_fields.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "compose/merge.h"
 #include "compose/normalize.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
 #include "compose/syntax.h"
 
@@ -26,17 +31,28 @@ std::string without_latest(const std::string& image) {
   return image.ends_with(kLatest) ? image.substr(0, image.size() - kLatest.size()) : image;
 }
 
+// Returns an empty string for an inline one.
+std::string dockerfile_of(const Json& build) {
+  if (build.contains("dockerfile_inline")) return {};
+  const std::string named = text_at(build, "dockerfile");
+  return clean_path(join_path(text_at(build, "context"), named.empty() ? "Dockerfile" : named));
+}
+
 void check_context(const std::string& service, const Json& build, LocalFiles& local) {
+  Json paths = object_at(build, "additional_contexts");
+  paths[""] = text_at(build, "context");
+  if (std::ranges::any_of(paths, [](const Json& each) { return json_text(each).starts_with("\"cwd://"); }))
+    throw AppProblem{fmt::format("The build of {} can't use cwd://", service), "Write the path without it."};
   const std::string context = text_at(build, "context");
   if (is_remote(context) || context.starts_with('~')) return;
   if (local.kind_of(context) != LocalPath::Kind::kFolder)
     throw AppProblem{fmt::format("{} is built from {}, which is not a folder", service, context),
                      "Correct the context of its \"build\"."};
-  if (build.contains("dockerfile_inline")) return;
-  const std::string named = text_at(build, "dockerfile");
-  const std::string file = clean_path(join_path(context, named.empty() ? "Dockerfile" : named));
+  const std::string file = dockerfile_of(build);
+  if (file.empty()) return;
   if (local.kind_of(file) != LocalPath::Kind::kFile &&
-      (!named.empty() || local.kind_of(join_path(context, "dockerfile")) != LocalPath::Kind::kFile))
+      (!text_at(build, "dockerfile").empty() ||
+       local.kind_of(join_path(context, "dockerfile")) != LocalPath::Kind::kFile))
     throw AppProblem{fmt::format("{} is built with {}, which does not exist", service, file),
                      "Add that file, or set \"dockerfile\" under its \"build\"."};
 }
@@ -49,6 +65,9 @@ void take_build_secrets(Project& project, const std::string& service, const Json
     if (!secret.contains("file") && !secret.contains("environment"))
       throw AppProblem{fmt::format("The build of {} can't use the secret {}", service, key),
                        "The build runs on this machine. Give the secret a file or an environment."};
+    if (has_reference(text_at(secret, "value")))
+      throw AppProblem{fmt::format("The build of {} can't use the secret:// of the secret {}", service, key),
+                       "The build runs on this machine, and gets no stored secret. Give the secret its value."};
     SecretSource& source = project.builds.secrets[key];
     source.file = text_at(secret, "file");
     if (secret.contains("value")) source.value = text_at(secret, "value");
@@ -56,16 +75,100 @@ void take_build_secrets(Project& project, const std::string& service, const Json
   }
 }
 
+// Judges all that a build can read on this machine.
+class BuildReach {
+ public:
+  BuildReach(const Project& project, const std::string& service, Build& build, LocalFiles& local)
+      : project_(project), user_(fmt::format("The build of {} reads", service)), build_(build), local_(local) {}
+
+  void judge() {
+    const Json& definition = build_.definition;
+    if (is_local_context(text_at(definition, "context"))) {
+      const std::string dockerfile = dockerfile_of(definition);
+      const bool is_inside = judge_context(text_at(definition, "context"), dockerfile);
+      if (is_inside && !dockerfile.empty()) judge_path(dockerfile);
+    }
+    for (const Json& each : object_at(definition, "additional_contexts")) {
+      if (each.is_string() && is_local_context(each.get<std::string>())) judge_context(each.get<std::string>(), "");
+    }
+    for (const Json& each : list_at(definition, "secrets"))
+      judge_path(project_.builds.secrets.at(text_at(each, "source")).file);
+    for (const Json& each : object_at(definition, "ssh")) {
+      for (const std::string& key : split(each.is_string() ? each.get<std::string>() : "", ',')) judge_path(key);
+    }
+  }
+
+ private:
+  void warn(std::string warning) {
+    if (!warning.empty()) build_.warnings.push_back(to_utf8(std::move(warning)));
+  }
+
+  // These two return whether the path is inside of the project.
+  bool judge_path(const std::string& path) {
+    if (path.empty()) return true;
+    warn(judge_files(WayOut::kOther, {{shown_path(path), local_.privacy_of_place(path)}}, user_,
+                     "Remove it from \"build\"."));
+    const std::string outside = local_.place_outside(path);
+    if (!outside.empty())
+      warn(fmt::format("{} {}, which is outside of the project. If it should, add -upload={}.", user_, shown_path(path),
+                       shell_argument(outside)));
+    return outside.empty();
+  }
+
+  bool judge_context(const std::string& path, const std::string& dockerfile) {
+    std::vector<std::string> secrets;
+    for (const Json& secret : object_at(project_.document, "secrets")) {
+      if (secret.contains("file")) secrets.push_back(text_at(secret, "file"));
+    }
+    const LocalContext context = local_.look_at_context(path, dockerfile, secrets);
+    warn(judge_files(WayOut::kBuildContext, context.files, fmt::format("The build context {} has", shown_path(path)),
+                     "A Dockerfile can copy each file of its context into the image. " + context.remedy));
+    return judge_path(path);
+  }
+
+  const Project& project_;
+  const std::string user_;
+  Build& build_;
+  LocalFiles& local_;
+};
+
+// buildx would take an argument without a value from the shell.
+void drop_unset_arguments(const std::string& name, Build& build) {
+  std::vector<std::string> unset;
+  for (const auto& [argument, value] : object_at(build.definition, "args").items()) {
+    if (value.is_null()) unset.push_back(argument);
+  }
+  for (std::string& argument : unset) {
+    build.definition["args"].erase(argument);
+    argument.erase(std::min(argument.find_first_of(" \t:"), argument.size()));  // a value may follow
+  }
+  if (!unset.empty())
+    build.warnings.push_back(
+        fmt::format("{} is built without {}, which neither .env nor -set sets. A build gets no variable of your shell.",
+                    name, joined(unset)));
+}
+
 Build checked_build(Project& project, const std::string& name, Json definition, const std::string& image,
                     LocalFiles& local) {
   Build build{std::move(definition), is_local_name(image) ? "" : image};
+  if (image.find('/') == std::string::npos) build.official_image = image;
   try {
     require_variables(project.name, fmt::format("services.{}.build", name), build.definition);
+    Problems references;
+    Json settings = build.definition;
+    settings.erase("dockerfile_inline");  // it is a file
+    refuse_references(name, "build", settings, references);
+    references.throw_if_any();
     check_context(name, build.definition, local);
     take_build_secrets(project, name, build.definition);
+    BuildReach(project, name, build, local).judge();
+    drop_unset_arguments(name, build);
   } catch (const AppProblem& problem) {
     build.problem = problem;
     if (build.image.empty()) project.problems.add(problem);
+  }
+  for (const std::string& warning : build.warnings) {
+    if (build.image.empty() && std::ranges::count(project.warnings, warning) == 0) project.warnings.push_back(warning);
   }
   return build;
 }
@@ -92,6 +195,10 @@ void ignore_build(Project& project, const std::string& name, const std::string& 
 
 }  // namespace
 
+bool is_local_context(const std::string& context) {
+  return !is_remote(context) && !context.starts_with("service:") && !context.starts_with("target:");
+}
+
 void take_builds(Project& project, LocalFiles* local) {
   std::map<std::string, std::string> builders;  // services by image
   for (auto& [name, service] : project.document["services"].items()) {
@@ -101,10 +208,10 @@ void take_builds(Project& project, LocalFiles* local) {
       ignore_build(project, name, text_at(service, "image"));
       continue;
     }
+    project.builds.services[name] =
+        checked_build(project, name, std::move(definition), text_at(service, "image"), *local);
     if (text_at(service, "image").empty()) service["image"] = ascii_lower(project.name + "-" + name);  // as in Compose
-    const std::string image = text_at(service, "image");
-    project.builds.services[name] = checked_build(project, name, std::move(definition), image, *local);
-    builders.emplace(without_latest(image), name);
+    builders.emplace(without_latest(text_at(service, "image")), name);
   }
   for (const auto& [name, service] : project.document["services"].items()) {
     const auto builder = builders.find(without_latest(text_at(service, "image")));

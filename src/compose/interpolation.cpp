@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "compose/secret_references.h"
+
 namespace terrace::compose {
 
 namespace {
@@ -50,6 +52,13 @@ class Interpolation {
   Interpolation(const Lookup& lookup, Budget& budget) : lookup_(lookup), budget_(budget) {}
 
   std::string result;
+
+  // A reference in the midst of other text is never filled in.
+  void mark_partial_reference(bool is_pair) {
+    const size_t value_start = is_pair ? result.find('=') + 1 : 0;
+    if (!reference_.empty() && result.size() - value_start != reference_size_)
+      result += gap_for(fmt::format("${{{}}}{}", reference_, kWholeReference));
+  }
 
   Status<std::string> append_text(std::string_view text, int depth) {
     if (depth > kMaxNestedDefaults) return Failure{std::string("fewer nested defaults")};
@@ -107,19 +116,27 @@ class Interpolation {
     if (!is_set && how == '?')
       return Failure{fmt::format("${{{}}}{}{}", name, rest.size() > 1 ? ": " : "", rest.substr(1))};
     result += is_set ? *value : gap_for("${" + name + "}");
+    if (is_set && is_reference(*value)) {
+      reference_ = name;
+      reference_size_ = value->size();
+    }
     return {};
   }
 
   const Lookup& lookup_;
   Budget& budget_;
+  std::string reference_;  // the last variable whose value is a secret:// reference
+  size_t reference_size_ = 0;
 };
 
 }  // namespace
 
-Result<std::string, std::string> interpolate(std::string_view text, const Lookup& lookup, Budget& budget) {
+Result<std::string, std::string> interpolate(std::string_view text, const Lookup& lookup, Budget& budget,
+                                             bool is_pair) {
   Interpolation interpolation(lookup, budget);
   const Status<std::string> done = interpolation.append_text(text, 0);
   if (!done.ok()) return Failure{done.error()};
+  interpolation.mark_partial_reference(is_pair);
   return std::move(interpolation.result);
 }
 

@@ -18,8 +18,10 @@ namespace terrace::compose {
 // Returns the value of a variable, or null if it is unset.
 using Lookup = std::function<const std::string*(const std::string& name)>;
 
-// The error completes "The application needs": "${TAG}: set it in .env".
-Result<std::string, std::string> interpolate(std::string_view text, const Lookup& lookup, Budget& budget);
+// The error completes "The application needs": "${TAG}: set it in .env". A secret:// reference that is not the whole
+// value leaves a gap, too. With `is_pair`, the text is NAME=VALUE.
+Result<std::string, std::string> interpolate(std::string_view text, const Lookup& lookup, Budget& budget,
+                                             bool is_pair = false);
 
 // Doubles each $ in the strings of a value, for a reader that substitutes variables.
 void escape_dollars(nlohmann::json& value);

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "compose/private_files.h"
+
 namespace terrace::compose {
 
 inline constexpr size_t kMaxShippedFiles = 500;  // of an application; each is a config and a mount in Docker
@@ -21,6 +23,11 @@ struct LocalPath {
   std::vector<std::string> ignored = {};  // files, and folders that have only such files
 };
 
+struct LocalContext {
+  std::vector<PrivateFile> files = {};  // those that its ignore file leaves in it
+  std::string remedy = {};              // how to leave them out
+};
+
 // Paths are relative to the application's folder.
 class LocalFiles {
  public:
@@ -30,6 +37,15 @@ class LocalFiles {
   virtual LocalPath look_at(const std::string& path) = 0;
   // Returns whether the user has asked for the path to be uploaded. Git's rules then do not apply to it.
   virtual bool is_requested(const std::string& path) const = 0;
+
+  // These three also take absolute paths, and those that begin with ~/.
+  // Returns kOfCluster or kNone.
+  virtual Privacy privacy_of_place(const std::string& path) const = 0;
+  // Returns where the path leads if that is outside of the project, and otherwise an empty string.
+  virtual std::string place_outside(const std::string& path) const = 0;
+  // `dockerfile` is empty for an additional context. `secrets` are the files of the project's secrets.
+  virtual LocalContext look_at_context(const std::string& path, const std::string& dockerfile,
+                                       const std::vector<std::string>& secrets) = 0;
 };
 
 }  // namespace terrace::compose

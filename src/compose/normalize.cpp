@@ -11,6 +11,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/keys.h"
+#include "compose/secret_references.h"
 #include "compose/source.h"
 #include "compose/syntax.h"
 
@@ -33,6 +34,9 @@ bool may_hold_secrets(const std::string& place) {
 }
 
 AppProblem missing_variable(const std::string& app, const std::string& place, const std::string& need) {
+  if (need.ends_with(kWholeReference))
+    return {fmt::format("{} needs {}", app, need),
+            fmt::format("{} has it within other text. {}", place, kReferenceAdvice)};
   return {fmt::format("{} needs {}", app, need), fmt::format("{} uses it. Variables get their values from the file "
                                                              ".env next to the Compose file. For a plain $, write $$.",
                                                              place)};
@@ -115,11 +119,11 @@ class Normalizer {
                                  place.empty() ? "at its top level" : "under " + place, advice)};
   }
 
-  std::string text(const Json& value, const std::string& place) const {
+  std::string text(const Json& value, const std::string& place, bool is_pair = false) const {
     if (value.is_number()) return json_text(value);
     if (!value.is_string()) invalid(place, "text", value);
     Result<std::string, std::string> result =
-        interpolate(value.get_ref<const std::string&>(), context_.lookup, context_.budget);
+        interpolate(value.get_ref<const std::string&>(), context_.lookup, context_.budget, is_pair);
     if (result.ok()) return std::move(*result);
     if (!may_be_skipped_)
       context_.problems.add(
@@ -209,13 +213,13 @@ class Normalizer {
     return is_remote(written) ? written : clean_path(join_path(context_.directory, written));
   }
 
-  Json texts(const Json& value, const std::string& place) const {
+  Json texts(const Json& value, const std::string& place, bool are_pairs = false) const {
     if (value.is_object()) invalid(place, "a list", value);
     if (!value.is_array()) return Json::array({text(value, place)});
     Json result = Json::array();
     for (const Json& each : value) {
       if (each.is_object()) invalid(place, "a list of strings, with quotes around those that contain \": \"", each);
-      result.push_back(text(each, place));
+      result.push_back(text(each, place, are_pairs));
     }
     return result;
   }
@@ -228,7 +232,7 @@ class Normalizer {
         result[name] = each.is_null() ? Json() : Json(text(each, below(place, name)));
       return result;
     }
-    for (const Json& each : texts(value, place)) {
+    for (const Json& each : texts(value, place, true)) {
       const auto& entry = each.get_ref<const std::string&>();
       const size_t equals = entry.find('=');
       if (entry.empty()) continue;

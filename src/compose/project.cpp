@@ -13,7 +13,9 @@
 #include "compose/loader.h"
 #include "compose/merge.h"
 #include "compose/normalize.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
+#include "compose/syntax.h"
 
 namespace terrace::compose {
 
@@ -35,6 +37,8 @@ void add_references(const Json& service, const std::string& part, std::set<std::
   for (const Json* user : {&service, &object_at(service, "build")}) {
     for (const Json& each : list_at(*user, part.c_str())) names.insert(text_at(each, "source"));
   }
+  if (part != "secrets") return;
+  for (const Json& value : object_at(service, "environment")) names.insert(secret_of_variable(value));
 }
 
 // People also write a secret's value where the name of its variable belongs.
@@ -102,12 +106,13 @@ class ProjectReader {
                        "Add each container under \"services\", with its image."};
     for (const char* part : kResourceParts) document.emplace(part, Json::object());
     warn_of_settings();
-    select_profiles();
+    const Json skipped = select_profiles();
     Problems& problems = project_.problems;
     for (const auto& service : document["services"].items()) {
       problems.attempt([&] { read_environment(service.key(), service.value()); });
       problems.attempt([&] { read_labels(service.key(), service.value()); });
     }
+    drop_entries_of(skipped);
     take_builds(project_, options_.local);
     drop_gaps(project_.name, "", document, problems);
     project_.is_incomplete = !problems.empty();
@@ -189,8 +194,8 @@ class ProjectReader {
     }
   }
 
-  // Removes the services whose profiles are not selected, and what only they use.
-  void select_profiles() {
+  // Removes the services whose profiles are not selected, and returns them.
+  Json select_profiles() {
     std::set<std::string> selected;
     for (const std::string& each : split(setting("COMPOSE_PROFILES"), ',')) selected.emplace(trim(each));
     Json kept = Json::object(), skipped = Json::object();
@@ -209,19 +214,24 @@ class ProjectReader {
     if (kept.empty())
       throw AppProblem{fmt::format("{} has no service to run", project_.name),
                        "Every service has profiles. Select one with COMPOSE_PROFILES=NAME in .env."};
-    for (const char* part : kResourceParts) {
-      std::set<std::string> needed, spare;
-      for (const Json& service : kept) add_references(service, part, needed);
-      for (const Json& service : skipped) add_references(service, part, spare);
-      for (const std::string& name : spare) {
-        if (!needed.contains(name) && name != "default") project_.document[part].erase(name);
-      }
-    }
     for (const auto& service : kept.items()) {
       if (!project_.problems.attempt([&] { check_dependencies(service.key(), service.value(), kept, skipped); }))
         service.value().erase("depends_on");
     }
     project_.document["services"] = std::move(kept);
+    return skipped;
+  }
+
+  // Removes what only the skipped services use. The env files must have been read, because they can name secrets.
+  void drop_entries_of(const Json& skipped) {
+    for (const char* part : kResourceParts) {
+      std::set<std::string> needed, spare;
+      for (const Json& service : project_.document["services"]) add_references(service, part, needed);
+      for (const Json& service : skipped) add_references(service, part, spare);
+      for (const std::string& name : spare) {
+        if (!needed.contains(name) && name != "default") project_.document[part].erase(name);
+      }
+    }
   }
 
   void check_dependencies(const std::string& name, Json& service, const Json& kept, const Json& skipped) const {
@@ -303,6 +313,24 @@ class ProjectReader {
       throw AppProblem{fmt::format("{} has both {} and {}", subject, sources[0], sources[1]), "Remove one of them."};
   }
 
+  // `file` is empty for a config with its own content.
+  void judge_config(const std::string& subject, const std::string& file, const std::string& text) {
+    if (is_reference(text)) throw AppProblem{subject + " is an invalid secret:// reference", kReferenceAdvice};
+    if (has_reference(text)) warn(unfilled_reference_warning(subject));
+    Privacy privacy = privacy_of(file, text);
+    try {
+      if (privacy == Privacy::kNone && !file.empty() && options_.local != nullptr &&
+          options_.local->look_at(file).files.empty())
+        privacy = Privacy::kIgnored;
+    } catch (const AppProblem& unknown) {
+      warn(fmt::format("{} may be private: {}.", subject, unknown.summary));
+    }
+    const std::string warning =
+        judge_files(WayOut::kConfig, {{file.empty() ? "its content" : shown_path(file), privacy}}, subject + " ships",
+                    "Configs are not encrypted. If it is private, make it a secret.");
+    if (!warning.empty()) warn(warning);
+  }
+
   void take_config(const std::string& key, Json& config) {
     const std::string subject = "The config " + key;
     require_one_source(subject, config);
@@ -325,6 +353,7 @@ class ProjectReader {
                        fmt::format("It has {} bytes, and Docker's limit is {}. Put the file into the image.",
                                    text.size(), kMaxConfigBytes)};
     budget_.spend(text.size());
+    judge_config(subject, text_at(config, "file"), text);
     project_.configs[key] = std::move(text);
     for (const char* source : {"file", "content", "environment", "text"}) config.erase(source);
   }

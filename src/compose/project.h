@@ -29,6 +29,8 @@ struct Build {
   nlohmann::json definition;               // its `build`, with the paths from the application's folder
   std::string image;                       // that a registry may have; empty if the name is only for this machine
   std::optional<AppProblem> problem = {};  // why it can't be built; only for one that has an `image`
+  std::string official_image = {};         // its name, if Docker Hub may have that without an owner, as caddy:2
+  std::vector<std::string> warnings = {};  // that matter once it is built; the project has those of one without `image`
 };
 
 struct Builds {

@@ -38,8 +38,6 @@ void for_each_service(Project& project,
 // Returns a key that is readable, and that differs for each `identity`. It must never change: data is kept under it.
 std::string key_from(const std::string& identity);
 
-// Returns the KEY of a value "secret://KEY", or an empty string.
-std::string secret_of_variable(const nlohmann::json& value);
 // The key of a service that lists its secret variables, each with "variable" and "source". Docker rejects it, so an
 // older agent can't deploy the service without them.
 inline constexpr const char* kSecretVariablesKey = "secret_environment";

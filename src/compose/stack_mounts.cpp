@@ -216,6 +216,11 @@ void translate_mounts(Project& project, Budget& budget) {
     const Status<AppProblem> checked =
         is_shared_volume(volume) ? check_shared_volume(name, volume) : Status<AppProblem>();
     if (!checked.ok()) project.problems.add(checked.error());
+    if (const Json& options = object_at(volume, "driver_opts"); has_bind_option(text_at(options, "o")))
+      project.warnings.push_back(fmt::format(
+          "The volume {} is the folder {}, which must exist on its node. Each other name of that folder has "
+          "the same files.",
+          name, text_at(options, "device")));
   }
   MountTranslator translator(project, budget);
   for_each_service(project, std::bind_front(&MountTranslator::translate, &translator));

@@ -12,6 +12,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/merge.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
 #include "compose/syntax.h"
 
@@ -24,6 +25,8 @@ using Kind = LocalPath::Kind;
 
 constexpr const char* kEmptyTemplate = "{{/* an empty file */}}";  // Docker rejects an empty config
 constexpr uint32_t kReadableByAll = 0004;
+constexpr const char* kMountAsSecret =
+    "Shipped files are not encrypted. Remove the mount, and give the service a secret.";
 
 std::string last_name(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
@@ -39,11 +42,6 @@ bool looks_like_file(const std::string& path) {
   static const RE2 kName(R"(.+\.(?:[a-zA-Z][a-zA-Z0-9]+)|\.env.*|\.ht\w+|\.\w+rc|[A-Z]\w*file|)"
                          "crontab|authorized_keys|known_hosts|hosts|passwd|htpasswd|id_rsa|id_ed25519");
   return RE2::FullMatch(last_name(path), kName);
-}
-
-bool has_private_key(const std::string& text) {
-  static const RE2 kKey(R"(-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----(?s:.){0,200}[A-Za-z0-9+/]{40})", RE2::Latin1);
-  return RE2::PartialMatch(text, kKey);
 }
 
 bool is_below(const std::string& path, const std::string& folder) {
@@ -104,6 +102,11 @@ class PathTranslator {
     throw AppProblem{fmt::format("{} mounts {}, which {}", name_, shown_path(path), fault), std::move(fix)};
   }
 
+  void judge(const std::string& path, Privacy privacy, const std::string& remedy) {
+    const std::string warning = judge_files(WayOut::kMount, {{shown_path(path), privacy}}, name_ + " mounts", remedy);
+    if (!warning.empty()) warn(warning);
+  }
+
   // From the Compose file's folder, so that the key is the same wherever the command runs.
   std::string key_of(const std::string& path) const {
     const std::string relative = std::filesystem::path(path).lexically_relative(project_.directory).string();
@@ -153,12 +156,13 @@ class PathTranslator {
       refuse(path, "is a whole source tree",
              "Copy the source into the image with \"build\", and move this mount to a Compose file that is only for "
              "development.");
+    judge(path, local_.privacy_of_place(path), "Remove the mount.");
     const LocalPath& found = look_at(path);
     if (found.kind == Kind::kMissing) check_missing(mount);
     if (found.kind == Kind::kFile && found.files.empty())
-      refuse(path, "git ignores",
-             fmt::format("If the file has passwords or keys, make it a secret. Otherwise add -upload={}.",
-                         shown_path(path)));
+      judge(path, Privacy::kIgnored,
+            fmt::format("If the file has passwords or keys, make it a secret. Otherwise add -upload={}.",
+                        shown_path(path)));
     const bool has_files = found.kind == Kind::kFile || !std::ranges::all_of(found.files, is_placeholder);
     if (has_files || (is_requested && found.kind == Kind::kFolder)) return ship(mount, found, service);
     if (was_shipped)
@@ -242,14 +246,18 @@ class PathTranslator {
                        count_text(kMaxShippedFiles, "file"), kMaxConfigBytes / 1024));
   }
 
-  void check_content(const std::string& path, const std::string& text) const {
+  void check_content(const std::string& path, const std::string& text) {
     if (to_utf8(path) != path) refuse(path, "has a name that is not UTF-8", "Rename the file.");
     if (text.size() > kMaxConfigBytes || shipped_.size() > kMaxShippedFiles) refuse_size(path);
-    const char* as_secret = "Shipped files are not encrypted. Remove the mount, and give the service a secret.";
-    if (has_private_key(text)) refuse(path, "has a private key", as_secret);
+    judge(path, privacy_of(path, text), kMountAsSecret);
     const auto is_variable = [](const auto& secret) { return secret.second.value.has_value(); };
     if (std::ranges::any_of(project_.secrets, is_variable) && std::ranges::count(project_.sources, path) > 0)
-      refuse(path, "may have the value of a secret", as_secret);
+      refuse(path, "may have the value of a secret", kMountAsSecret);
+    if (!has_reference(text)) return;
+    if (std::ranges::count(project_.sources, path) > 0 || is_reference(text))
+      refuse(path, "has a secret:// that is not filled in there",
+             "Remove the mount, and name the file under env_file.");
+    warn(unfilled_reference_warning(shown_path(path)));
   }
 
   // Returns the config's key. `docker stack deploy` sorts a service's configs by name, and equal names by chance, which

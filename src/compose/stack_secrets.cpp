@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include "base/json_fields.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
 
 namespace terrace::compose {
@@ -12,22 +12,6 @@ namespace terrace::compose {
 namespace {
 
 using Json = nlohmann::json;
-
-// A reference in any other place would become a password that everybody knows. The errors show no value.
-void refuse_references(const std::string& service, const std::string& place, const Json& value, Problems& problems) {
-  static const RE2 kReference(R"((?i)(?:^|[^a-z0-9+.-])secret://)");
-  if (value.is_string() && RE2::PartialMatch(value.get_ref<const std::string&>(), kReference))
-    problems.add({fmt::format("{} has an invalid secret:// in {}", service, place),
-                  "Only the whole value of a variable can be secret://KEY, with a key of letters, digits, dots, "
-                  "hyphens and underscores. For a URL with a password, store the whole URL as the secret."});
-  if (!value.is_structured()) return;
-  for (const auto& [key, each] : value.items())
-    refuse_references(service,
-                      value.is_array() ? place
-                      : place.empty()  ? key
-                                       : fmt::format("{}.{}", place, key),
-                      each, problems);
-}
 
 // The service also gets the secret as a file. So rotations and backups know that it has the secret.
 void add_variable(Project& project, Json& service, const std::string& variable, const std::string& key) {
@@ -42,12 +26,6 @@ void add_variable(Project& project, Json& service, const std::string& variable, 
 
 }  // namespace
 
-std::string secret_of_variable(const Json& value) {
-  static const RE2 kReference(R"(secret://([\w.-]{1,64}))");
-  std::string key;
-  return value.is_string() && RE2::FullMatch(value.get_ref<const std::string&>(), kReference, &key) ? key : "";
-}
-
 void translate_secret_variables(Project& project) {
   for_each_service(project, [&](const std::string& name, Json& service) {
     const Json environment = object_at(service, "environment");
@@ -60,6 +38,8 @@ void translate_secret_variables(Project& project) {
     }
     refuse_references(name, "", service, project.problems);
   });
+  for (const char* part : {"networks", "volumes", "configs", "secrets"})
+    refuse_references(project.name, part, project.document[part], project.problems);
 }
 
 }  // namespace terrace::compose

@@ -206,6 +206,11 @@ std::string repository_of(const std::string& image) {
   return last != std::string::npos && name[last] == ':' ? name.substr(0, last) : name;
 }
 
+bool has_bind_option(std::string_view options) {
+  return std::ranges::any_of(split(options, ','),
+                             [](const std::string& each) { return has_word("bind rbind", trim(each)); });
+}
+
 bool is_remote(const std::string& path) {
   return path.find("://") != std::string::npos || path.starts_with("git@") || path.starts_with("github.com/");
 }

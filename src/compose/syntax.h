@@ -46,4 +46,7 @@ std::string repository_of(const std::string& image);
 // Returns a path as a Compose file has it: "./conf".
 std::string shown_path(const std::string& path);
 
+// Returns whether the `o` of a volume's driver_opts makes its device a folder of the node.
+bool has_bind_option(std::string_view options);
+
 }  // namespace terrace::compose

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "base/file_system.h"
 #include "compose/labels.h"
+#include "compose/syntax.h"
 #include "docker/fields.h"
 
 namespace terrace::inline docker {
@@ -39,6 +41,10 @@ Mount parse_mount(const Json& object) {
   mount.labels = string_map_at(mount.volume_options, "Labels");
   if (mount.type == Mount::kBind) mount.holds_data = !mount.is_read_only && is_on_disk(mount.source);
   if (mount.type == Mount::kVolume) mount.holds_data = is_local_volume(mount);
+  if (mount.type == Mount::kBind) mount.folder = clean_path(mount.source);
+  const Json& options = object_at(object_at(mount.volume_options, "DriverConfig"), "Options");
+  if (mount.type == Mount::kVolume && compose::has_bind_option(text_at(options, "o")))
+    mount.folder = clean_path(text_at(options, "device"));
   return mount;
 }
 

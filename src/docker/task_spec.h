@@ -36,6 +36,7 @@ struct Mount {
   bool holds_data = false;  // a local volume or a writable folder on a disk, except in a run on data
   Labels labels = {};       // of the volume
   nlohmann::json volume_options = nlohmann::json::object();  // as Docker sent them
+  std::string folder = {};                                   // of the node: a bind mount's, or that of `o: bind`
 };
 
 enum class RestartCondition : uint8_t { kAny, kOnFailure, kNone };

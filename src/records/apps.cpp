@@ -77,6 +77,7 @@ void describe(Fields& fields, ProjectOrigin& origin) {
   fields.optional("name", origin.name);
   fields.always("path", origin.path);
   fields.optional("repository", origin.repository);
+  fields.optional("folders", origin.folders);
 }
 
 void describe(Fields& fields, DesiredApp& desired) {

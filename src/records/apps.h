@@ -71,6 +71,8 @@ struct ProjectOrigin {
   std::string name;        // from `name:` or COMPOSE_PROJECT_NAME; empty if it has none
   std::string path;        // on the machine that deployed it
   std::string repository;  // the name of its git remote, and its path there; empty without a remote
+  // Who may deploy it, as FOLDER or FOLDER@REMOTE, each with the rank that -name has given it. 0.3.0 knows none.
+  std::map<std::string, uint64_t> folders = {};
   bool operator==(const ProjectOrigin&) const = default;
 };
 

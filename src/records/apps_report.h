@@ -136,6 +136,7 @@ inline constexpr const char* kRequestLogs = "request_logs";
 inline constexpr const char* kVolumeCopies = "volume_copies";        // it places volumes, and knows their single copies
 inline constexpr const char* kHealthyOrder = "healthy_order";        // depends_on with service_healthy
 inline constexpr const char* kImport = "import";                     // DataRequest::imported
+inline constexpr const char* kFolderVolumes = "folder_volumes";      // it erases no folder through a volume's name
 inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it
 }  // namespace feature
 

@@ -37,7 +37,7 @@ struct VolumeReport {
   std::set<std::string> services = {};
   bool is_found = false;
   bool is_split = false;  // other services have another copy
-  bool is_tied = false;   // another application or a global service uses it, so it can't be moved or restored
+  bool is_tied = false;   // another application, name or global service uses it, so it isn't moved or restored
 };
 
 // The part of a backup that an operator restores. By default it is all of it.

@@ -28,6 +28,7 @@ def main(words: list[str]) -> str | None:
     if words[:2] == ["buildx", "bake"]:
         config = pathlib.Path(os.environ["DOCKER_CONFIG"], "config.json")
         call |= {"file": json.load(sys.stdin), "config": json.loads(config.read_text()), "path": str(config)}
+        call["has_dot_env"] = pathlib.Path(".env").exists()
         metadata = next(each for each in words if each.startswith("--metadata-file=")).partition("=")[2]
         builds = {name: call["file"]["services"][name]["build"] for name in words[words.index("--") + 1 :]}
         digests = {name: {"containerimage.digest": digest_of(each)} for name, each in builds.items()}

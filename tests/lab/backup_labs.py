@@ -13,7 +13,7 @@ import lab
 import notes_app
 import world
 import writers_app
-from data_labs import DataCase
+from data_labs import PLAIN, DataCase
 from polling import until
 from writers_app import DATABASES
 
@@ -94,6 +94,28 @@ class ComingBack(BackupCase):
         lab.note("a roll moves two databases", away, time.time() - began)
         codes = [code for code in self.problems() if code.startswith(("app_", "backup_"))]
         self.assertEqual(codes, ["backup_unsealed"], "the lab has no certs/")
+        self.delete_a_name_of_a_folder()
+
+    def delete_a_name_of_a_folder(self) -> None:
+        (worker,) = self.containers("shop_sqlite")
+
+        def on_worker(script: str, *mounts: str) -> str:
+            run = "run", "--rm", "--network=none", "--user=0", *(f"--volume={each}" for each in mounts)
+            return self.swarm.docker(worker, *run, "writers:1", "sh", "-c", script)
+
+        on_worker("echo kept >/files/a", "/run/files:/files")
+        folder = {"driver_opts": {"type": "none", "o": "bind", "device": "/run/files"}}
+        web = PLAIN | {"image": "writers:1", "command": ["sleep", "9999"]}
+        first = web | {"volumes": ["old:/files", "plain:/plain"]}
+        self.deploy("site", {"web": first}, volumes={"old": folder, "plain": {}})
+        on_worker("echo erased >/plain/a", "site_plain:/plain")
+        self.deploy("site", {"web": web | {"volumes": ["new:/data"]}}, volumes={"new": folder})
+        unused = "site_old", "site_plain"
+        until("they are unused", lambda: {self.volumes()[each]["state"] for each in unused} == {"unused"}, 60)
+        for name in unused:
+            self.terrace("apps", "volumes", "delete", "-auto-approve", "-allow-data-loss", name)
+        self.assertEqual(self.read("site_web", "/data/a"), "kept\n")
+        self.assertEqual(on_worker("ls -A /plain", "site_plain:/plain"), "")
 
 
 class UnderWrites(BackupCase):

@@ -10,7 +10,6 @@
 #include "app/node_services.h"
 #include "app/public_hosts.h"
 #include "app/versions/changes.h"
-#include "app/volumes/sharing.h"
 #include "app/volumes/users.h"
 #include "base/json_fields.h"
 #include "base/try.h"
@@ -22,10 +21,10 @@ namespace terrace::inline app {
 namespace {
 
 // Whether a secret is set is no property of a version.
-Result<Rendering, AppProblem> trial_rendering(const std::string& app, Composition composition, const Scales& scales) {
+Result<Rendering, AppProblem> trial_rendering(const std::string& app, Composition composition) {
   SecretVersions secrets;
   for (const auto& [key, secret] : composition.secrets) secrets[secret.parameter] = "1";
-  return render(app, "trial", std::move(composition), scales, secrets);
+  return render(app, "trial", std::move(composition), {}, secrets);
 }
 
 // Older agents don't know paths, redirects and timeouts.
@@ -46,19 +45,22 @@ class Admission {
     if (facts_.report != nullptr) TRY(check_ports_are_free(*facts_.report));
     TRY(check_hosts_are_free());
     if (facts_.https != nullptr) TRY(check_certificate(*facts_.https));
-    if (facts_.report != nullptr) TRY(check_volumes_of_others(*facts_.report));
+    const auto twice = std::ranges::find_if(facts_.shared, &SharedUse::is_same_service);
+    if (twice != facts_.shared.end()) return Failure{twice->problem()};
     for (const Composition& running : facts_.running) TRY(check_change(app_, running, composition_));
     return check_images_fit(composition_, facts_.architectures, facts_.nodes);
   }
 
  private:
   Status<AppProblem> check_scales(const Scales& scales) const {
-    const Result<Rendering, AppProblem> rendering = trial_rendering(app_, composition_, scales);
-    if (rendering.ok()) return {};
-    if (scales.empty()) return Failure{rendering.error()};
-    return Failure{AppProblem{
-        rendering.error().summary,
-        fmt::format("{} First run \"terrace apps scale {} SERVICE=file\".", rendering.error().detail, app_)}};
+    for (const auto& [name, count] : scales) {
+      if (!services_.contains(name) || !services_.at(name).is_global()) continue;
+      return Failure{AppProblem{
+          fmt::format("{} of {} can't be scaled", name, app_),
+          fmt::format("It is global, and runs one task on each node. First run \"terrace apps scale {} {}=file\".",
+                      app_, name)}};
+    }
+    return {};
   }
 
   Status<AppProblem> check_listing(const ListedApps& applications) const {
@@ -75,7 +77,7 @@ class Admission {
     const Listing listing{*listed, "region", "address", "id", "", {"file-system", ""}};
     Composition trial = composition_;
     apply_listing(app_, listing, trial);
-    return admit_rendering(app_, listing, TRY(trial_rendering(app_, std::move(trial), {})));
+    return admit_rendering(app_, listing, TRY(trial_rendering(app_, std::move(trial))));
   }
 
   Status<AppProblem> check_agents(const AppsReport& report) const {
@@ -158,14 +160,6 @@ class Admission {
           return Failure{AppProblem{fmt::format("{} can't publish port {}/tcp", name, taken),
                                     "The workers use it for HTTPS. Publish another port; the container's can stay."}};
       }
-    }
-    return {};
-  }
-
-  Status<AppProblem> check_volumes_of_others(const AppsReport& report) const {
-    if (!report.data) return {};
-    for (const SharedUse& each : new_shared_uses(app_, composition_, report.data->volumes)) {
-      if (each.is_same_service) return Failure{each.problem};
     }
     return {};
   }

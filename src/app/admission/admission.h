@@ -8,6 +8,7 @@
 
 #include "app/render/listing.h"
 #include "app/render/render.h"
+#include "app/volumes/sharing.h"
 #include "docker/swarm_node.h"
 #include "records/apps_report.h"
 
@@ -18,11 +19,12 @@ struct AdmissionFacts {
   const ListedApps* applications = nullptr;
   const HttpsSettings* https = nullptr;
   const Scales* scales = nullptr;
-  const AppsReport* report = nullptr;                   // what the agents can do, and the ports and volumes in use
+  const AppsReport* report = nullptr;                   // what the agents can do, and the ports in use
   std::map<std::string, std::string> host_owners = {};  // the application of each public host
   std::vector<Composition> running = {};                // the versions that it replaces
   ImageArchitectures architectures = {};
   std::vector<SwarmNode> nodes = {};
+  std::vector<SharedUse> shared = {};  // the data of other applications that it would begin to use
 };
 
 // Returns the problem of the first rule that the version breaks.

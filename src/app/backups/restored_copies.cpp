@@ -91,16 +91,8 @@ Status<> match_volume(const AppBackup& backup, const RestoreTarget& target, cons
 
 }  // namespace
 
-Result<VolumeNames> names_in_copy(const std::string& from, const Composition& source, const std::string& to,
-                                  const Composition& target, bool is_deployed) {
-  const std::set<std::string> taken = volumes_of(users_in(source, from, {}));
-  for (const std::string& volume : volumes_of(users_in(target, to, {}))) {
-    if (!taken.contains(volume) || (is_deployed && !is_named_volume(volume))) continue;
-    return fail_with(Error::kRefused, fmt::format("{} would share {} with {}", to, volume, from),
-                     fmt::format("Both applications could write to it. Deploy {} from files that give it another {}, "
-                                 "and run this command again.",
-                                 to, is_named_volume(volume) ? "name" : "path"));
-  }
+VolumeNames names_in_copy(const std::string& from, const Composition& source, const std::string& to,
+                          const Composition& target) {
   VolumeNames names;
   const std::map<std::string, AppVolume> own = read_volumes(to, target);
   for (const auto& [key, volume] : read_volumes(from, source))

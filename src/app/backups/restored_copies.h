@@ -14,10 +14,9 @@ namespace terrace::inline app {
 
 using VolumeNames = std::map<std::string, std::string>;  // in the restored application, by those in the backup
 
-// Returns the names for a restore into another application: a volume keeps its key in the Compose file. Fails if the
-// two versions have a volume in common, or a writable folder that no operator has deployed so.
-Result<VolumeNames> names_in_copy(const std::string& from, const Composition& source, const std::string& to,
-                                  const Composition& target, bool is_deployed);
+// Returns the names for a restore into another application: a volume keeps its key in the Compose file.
+VolumeNames names_in_copy(const std::string& from, const Composition& source, const std::string& to,
+                          const Composition& target);
 
 // Guesses a volume's name in another application from its prefix, for the requests of older commands.
 std::string renamed_volume(const std::string& volume, const std::string& from, const std::string& to);

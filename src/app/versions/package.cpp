@@ -10,6 +10,7 @@
 #include "base/try.h"
 #include "compose/interpolation.h"
 #include "compose/loader.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
 #include "compose/yaml.h"
 
@@ -45,6 +46,11 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
                                  "configs, or split the application.",
                                  stack.size(), compose::kMaxYamlBytes)};
   Result<Composition, AppProblem> composition = read_composition(app, package.files, variables);
+  if (compose::Budget again; !composition.ok() && !compose::read_plain_yaml(stack, again).ok())
+    throw AppProblem{
+        "The application is too large",
+        "Its merged Compose file has more values than a file may have. A shipped file counts once for each "
+        "service that mounts it. Copy large folders into the image, or split the application."};
   if (!composition.ok()) throw AppProblem{composition.error()};
   package.composition = std::move(*composition);
   package.secrets = std::move(project.secrets);
@@ -62,6 +68,10 @@ std::string secret_value(const std::string& key, const compose::SecretSource& se
   const std::string subject = "The secret " + key;
   if (!value) throw compose::missing_file(subject, secret.file);
   if (value->empty()) throw AppProblem{subject + " is empty", "Docker and Parameter Store need at least one byte."};
+  if (secret.value ? compose::has_reference(*value) : compose::is_reference(*value))
+    throw AppProblem{
+        subject + " would get a secret:// reference as its value",
+        "To use the stored value, give the secret \"external: true\" in place of its file or environment."};
   if (value->size() > compose::kMaxSecretBytes)
     throw AppProblem{subject + " is too large", fmt::format("It has {} bytes, and the limit of Parameter Store is {}.",
                                                             value->size(), compose::kMaxSecretBytes)};

@@ -397,6 +397,7 @@ int run(Context& context, Arguments arguments) {
     if (flag.starts_with("--")) flag.remove_prefix(1);
     if (flag.starts_with("-chdir=")) {
       const std::string directory(flag.substr(7));
+      context.chdir = join_path(context.chdir, directory);
       if (chdir(directory.c_str()) != 0) {
         context.terminal.print_error(
             fmt::format("Error handling -chdir option: chdir {}: {}\n", directory, std::strerror(errno)));

@@ -33,16 +33,6 @@ Status<> refuse_images_of_others(const Apps& apps, const app::StackSettings& set
   return {};
 }
 
-// Without access to SSM, the swarm leader finds out.
-Result<bool> lacks_database(const Apps& apps, const LocalApp& app) {
-  const auto is_url = [](const auto& each) { return each.second.parameter == app::kDatabaseSecret; };
-  if (std::ranges::none_of(app.package.composition.secrets, is_url) || app.secrets.contains(app::kDatabaseSecret))
-    return false;
-  const auto stored = apps.read_parameter(apps.parameter_of(app.name, app::kDatabaseSecret));
-  if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
-  return stored.ok() && !stored->has_value();
-}
-
 // Returns the entry that the stack will make, as far as a deploy's checks read it.
 ListedApp planned_entry(const Cluster& cluster, const std::string& app, bool has_database) {
   const std::string repository = fmt::format("{}.dkr.ecr.{}.{}/{}/{}", cluster.aws().account_id, cluster.values.region,
@@ -105,6 +95,15 @@ bool may_serve_http(const app::AppPort& port) {
 }
 
 }  // namespace
+
+Result<bool> lacks_database(const Apps& apps, const LocalApp& app) {
+  const auto is_url = [](const auto& each) { return each.second.parameter == app::kDatabaseSecret; };
+  if (std::ranges::none_of(app.package.composition.secrets, is_url) || app.secrets.contains(app::kDatabaseSecret))
+    return false;
+  const auto stored = apps.read_parameter(apps.parameter_of(app.name, app::kDatabaseSecret));
+  if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
+  return stored.ok() && !stored->has_value();
+}
 
 Status<> check_listed_name(const std::string& name) {
   constexpr size_t kLongestListedName = 32;

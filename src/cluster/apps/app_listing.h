@@ -39,4 +39,8 @@ std::optional<std::map<std::string, std::string>> listing_values(Directory& dire
 std::string propose_public_label(const std::string& app, const app::Composition& composition,
                                  const std::string& domain);
 
+// Returns whether the application needs database_url, and nobody has set it. Without access to SSM, the swarm leader
+// finds out.
+Result<bool> lacks_database(const Apps& apps, const LocalApp& app);
+
 }  // namespace terrace::cluster

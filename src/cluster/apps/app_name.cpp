@@ -1,117 +1,107 @@
 #include "cluster/apps/app_name.h"
 
-#include <fmt/format.h>
+#include <filesystem>
 
-#include "base/json_fields.h"
-#include "base/text.h"
-#include "compose/syntax.h"
+#include <fmt/format.h>
 
 namespace terrace::cluster {
 
 namespace {
 
-// Many projects keep their Compose file in a folder of such a name.
-constexpr const char* kCommonFolders = "app compose deploy deployment docker docker-compose infra prod production src";
+constexpr int kProposedNames = 9;
 
-enum class Likeness : uint8_t {
-  kNone,    // the two have no service in common
-  kSome,    // or terrace can't tell
-  kBuilt,   // the project has each of the application's services, and builds some
-  kImages,  // it has each, with an image of the same name
-};
+KnownApp known_from(const std::string& name, const DesiredApp& desired) {
+  return {name, desired.version.empty() ? KnownApp::kAbsent : KnownApp::kDeployed, desired.project};
+}
 
-struct Candidate {
-  std::string name;
-  bool is_denied = false;  // a deploy role is for one application
-  DesiredApp desired = {};
+// A deploy role may read only its own application.
+Result<KnownApp> read_known(Apps& apps, const std::string& name) {
+  if (!app::check_app_name(name).ok()) return KnownApp{name};
+  Result<DesiredApp> desired = apps.read_desired(name);
+  if (!desired.ok() && desired.error().code == Error::kDenied) return KnownApp{name, KnownApp::kUnreadable};
+  KnownApp known = known_from(name, TRY(std::move(desired)));
+  if (known.state == KnownApp::kAbsent && apps.listed(name) != nullptr) known.state = KnownApp::kListed;
+  return known;
+}
 
-  bool exists() const { return !desired.version.empty(); }
-  std::string project() const { return desired.project.value_or(ProjectOrigin()).name; }
-};
-
-class NameChoice {
- public:
-  NameChoice(Apps& apps, const AppFolder& folder, const ProjectOrigin& origin)
-      : apps_(apps), folder_(folder), origin_(origin) {}
-
-  Result<std::string> choose() {
-    const Candidate of_folder = TRY(read(folder_.folder_name()));
-    if (origin_.name == of_folder.name) return of_folder.name;
-    if (origin_.name.empty()) {
-      if (!of_folder.exists() || !of_folder.desired.project || TRY(is_from_here(of_folder))) return of_folder.name;
-      return ambiguous(of_folder, "NAME");
-    }
-    if (of_folder.exists() && of_folder.project() == origin_.name) return of_folder.name;
-    const Candidate stated = TRY(read(origin_.name));
-    if (stated.is_denied && !of_folder.is_denied) return of_folder.name;
-    if (of_folder.exists() && of_folder.desired.project && TRY(is_from_here(of_folder))) return of_folder.name;
-    if (of_folder.exists() && !of_folder.desired.project) {  // older commands named it after its folder
-      const Likeness found = TRY(likeness(of_folder));
-      if (found >= Likeness::kBuilt) return of_folder.name;
-      if (found == Likeness::kSome && stated.project() != stated.name) return ambiguous(of_folder, stated.name);
-    }
-    if (stated.exists() && stated.project() != stated.name) return ambiguous(stated, "NAME");
-    return stated.name;
+// Only a candidate's answer depends on the other candidate, and it holds without that, too.
+Result<Candidates> read_candidates(Apps& apps, const AppFolder& folder) {
+  const std::string own = folder.folder_name(), &given = folder.given_name();
+  Candidates candidates{folder.origin(apps.variables(own)), {}, {own}};
+  if (candidates.project.name != own) candidates.stated.name = candidates.project.name;
+  if (!given.empty() && given != own && given != candidates.stated.name) return candidates;
+  for (KnownApp* each : {&candidates.stated, &candidates.of_folder}) {
+    Result<KnownApp> known = read_known(apps, each->name);
+    if (known.ok() || given.empty()) *each = TRY(std::move(known));
   }
+  return candidates;
+}
 
- private:
-  Result<Candidate> read(const std::string& name) {
-    if (!app::check_app_name(name).ok()) return Candidate{name};
-    Result<DesiredApp> desired = apps_.read_desired(name);
-    if (!desired.ok() && desired.error().code == Error::kDenied) return Candidate{name, true};
-    return Candidate{name, false, TRY(std::move(desired))};
+// Returns a name that no application has, as far as these credentials tell.
+Result<std::string> free_name(Apps& apps, const std::string& taken, const ProjectOrigin& project) {
+  const std::string parent = compose::app_name_of(std::filesystem::path(project.path).parent_path().filename());
+  for (int number = 1; number <= kProposedNames; ++number) {
+    std::string name = number == 1 ? fmt::format("{}-{}", parent, taken) : fmt::format("{}-{}", taken, number);
+    if (!app::check_app_name(name).ok()) continue;
+    const KnownApp::State state = TRY(read_known(apps, name)).state;
+    if (state == KnownApp::kAbsent || state == KnownApp::kUnreadable) return name;
   }
+  return std::string("NAME");
+}
 
-  Result<Likeness> likeness(const Candidate& app) const {
-    const Variables variables = apps_.variables(app.name);
-    const app::AppPackage package = TRY(checked(folder_.read(app.name, variables))).package;
-    const std::optional<app::StoredVersion> stored = TRY(apps_.read_version(app.name, app.desired.version));
-    if (!stored) return Likeness::kSome;
-    const Result<app::Composition, AppProblem> before =
-        app::read_composition(app.name, stored->version.files, variables);
-    if (!before.ok()) return Likeness::kSome;
-    const app::AppServices services = app::read_services(package.composition);
-    Likeness found = Likeness::kImages;
-    bool has_any = false;
-    for (const auto& [name, service] : app::read_services(*before)) {
-      has_any = has_any || services.contains(name);
-      const std::string image = services.contains(name) ? services.at(name).image : "";
-      if (compose::repository_of(image) != compose::repository_of(service.image))
-        found = std::min(found, package.builds.services.contains(name) ? Likeness::kBuilt : Likeness::kSome);
-    }
-    return has_any ? found : Likeness::kNone;
-  }
-
-  // Without a remote, a copy in another place counts if it runs the same images.
-  Result<bool> is_from_here(const Candidate& app) const {
-    const ProjectOrigin before = app.desired.project.value_or(ProjectOrigin());
-    if (!before.repository.empty() && !origin_.repository.empty()) return before.repository == origin_.repository;
-    if (before.path == origin_.path) return true;
-    if (has_word(kCommonFolders, app.name)) return false;
-    return TRY(likeness(app)) == Likeness::kImages;
-  }
-
-  static Failure<Error> ambiguous(const Candidate& app, const std::string& other) {
-    const std::optional<ProjectOrigin>& project = app.desired.project;
-    return refuse(fmt::format("The application {} may belong to another project", app.name),
-                  fmt::format("{}A deploy would replace its services, and take its volumes. If this is the same "
-                              "project, add -name={}. Otherwise add -name={}.",
-                              project ? fmt::format("It was deployed from {}. ",
-                                                    project->repository.empty() ? project->path : project->repository)
-                                      : "",
-                              app.name, other));
-  }
-
-  Apps& apps_;
-  const AppFolder& folder_;
-  const ProjectOrigin& origin_;
-};
+Result<Error> stop_for(Apps& apps, const AppFolder& folder, const Candidates& candidates, const Ambiguous& doubt) {
+  const auto answer = [&](const std::string& name) {
+    const auto is_it = [&](const KnownApp& each) { return each.name == name && each.state == KnownApp::kDeployed; };
+    const bool exists = is_it(candidates.stated) || is_it(candidates.of_folder);
+    return fmt::format("{}:\n  {}\n\n",
+                       exists ? fmt::format("To replace the services of {}, and take its data", name)
+                              : fmt::format("To deploy it as {}", name),
+                       folder.command_with_name(name));
+  };
+  const bool has_other = app::check_app_name(doubt.other).ok();
+  const std::string other = has_other ? doubt.other : TRY(free_name(apps, doubt.name, candidates.project));
+  const std::string memory =
+      has_other
+          ? "terrace remembers the answer."
+          : fmt::format(
+                "terrace remembers the first answer. To keep the second, write \"name: {}\" into the Compose file.",
+                other);
+  return Error(
+      Error::kRefused, fmt::format("terrace can't tell whether this project is the application {}", doubt.name),
+      fmt::format("{} Nothing was changed.\n\n{}{}{}", doubt.reason, answer(doubt.name), answer(other), memory));
+}
 
 }  // namespace
 
-Result<std::string> choose_name(Apps& apps, const AppFolder& folder, const ProjectOrigin& origin) {
-  if (!folder.given_name().empty()) return folder.given_name();
-  return NameChoice(apps, folder, origin).choose();
+Result<std::optional<ProjectOrigin>> AppName::record_over(const DesiredApp& present) const {
+  Candidates now = candidates;
+  const KnownApp app = known_from(name, present);
+  for (KnownApp* each : {&now.stated, &now.of_folder}) {
+    if (each->name == name && app.state == KnownApp::kDeployed) *each = app;
+  }
+  const AppChoice choice = choose_application(now);
+  const Chosen* chosen = std::get_if<Chosen>(&choice);
+  if (is_given || (chosen != nullptr && chosen->name == name)) return std::optional(next_record(now, app, is_given));
+  const KnownApp& before = name == candidates.of_folder.name ? candidates.of_folder : candidates.stated;
+  if (unless_equal && before.record == app.record) return app.record;  // equal files are no answer
+  return refuse(fmt::format("Another project has been deployed as {} meanwhile", name),
+                "This one was not deployed. Run the same command again.");
+}
+
+Result<AppName> choose_name(Apps& apps, const AppFolder& folder) {
+  AppName result{folder.given_name(), TRY(read_candidates(apps, folder)), !folder.given_name().empty()};
+  if (result.is_given) return result;
+  const AppChoice choice = choose_application(result.candidates);
+  if (const Chosen* chosen = std::get_if<Chosen>(&choice)) {
+    result.name = chosen->name;
+    return result;
+  }
+  const auto& doubt = std::get<Ambiguous>(choice);
+  Error stop = TRY(stop_for(apps, folder, result.candidates, doubt));
+  if (!doubt.passes_if_equal) return Failure{std::move(stop)};
+  result.name = doubt.name;
+  result.unless_equal = std::move(stop);
+  return result;
 }
 
 }  // namespace terrace::cluster

@@ -1,15 +1,28 @@
-// Decides which application a project is deployed as. An existing application keeps its name, and no project takes
-// the place of another by accident.
+// Asks the cluster what app_choice.h needs, and words its stops.
 #pragma once
 
+#include <optional>
 #include <string>
 
+#include "cluster/apps/app_choice.h"
 #include "cluster/apps/apps.h"
 #include "cluster/apps/folder.h"
 
 namespace terrace::cluster {
 
+struct AppName {
+  std::string name;
+  Candidates candidates;
+  bool is_given = false;  // by -name
+  // If set, the deploy ends with this error unless it changes nothing.
+  std::optional<Error> unless_equal = {};
+
+  // Returns the record to store with a request. `present` is the application's, which may have changed since the
+  // choice.
+  Result<std::optional<ProjectOrigin>> record_over(const DesiredApp& present) const;
+};
+
 // The settings must have been read.
-Result<std::string> choose_name(Apps& apps, const AppFolder& folder, const ProjectOrigin& origin);
+Result<AppName> choose_name(Apps& apps, const AppFolder& folder);
 
 }  // namespace terrace::cluster

@@ -99,8 +99,8 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
     } else if (!volume.is_supported) {
       apps.reporter.caution(volume.name + " is not backed up, because it is not a volume with a fixed name.");
     } else if (volume.is_tied) {
-      apps.reporter.caution(volume.name +
-                            " can be restored only while no other application or global service uses it.");
+      apps.reporter.caution(
+          volume.name + " can be restored only while no other application, global service or mount uses its files.");
     }
   }
   if (kind == DataJobKind::kBackup) {

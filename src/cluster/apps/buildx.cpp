@@ -13,6 +13,10 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/temporary_folder.h"
+#include "base/text.h"
+#include "cluster/apps/folder.h"
+#include "cluster/apps/project_files.h"
+#include "compose/builds.h"
 #include "compose/interpolation.h"
 
 namespace terrace::cluster {
@@ -68,20 +72,48 @@ bool is_local_cache(const Json& source) {
 }
 
 // Returns a build's secret in bake's own form, a line of CSV. In Compose's form, bake ignores its target.
-std::string secret_option(const Host& host, const Json& entry, const compose::Builds& builds, Command& command) {
+std::string secret_option(const Host& host, const Json& entry, const Bake& bake, Command& command) {
   const auto field = [](std::string text) {
     RE2::GlobalReplace(&text, "\"", "\"\"");
     return "\"" + text + "\"";
   };
   const std::string key = text_at(entry, "source"), id = field("id=" + entry.value("target", key));
-  const compose::SecretSource& secret = builds.secrets.at(key);
-  if (secret.file.starts_with("~/") && host.has_variable("HOME"))
-    return id + "," + field("src=" + host.environment.at("HOME") + secret.file.substr(1));
-  if (!secret.file.empty()) return id + "," + field("src=" + secret.file);
-  if (!secret.value) return id + "," + field("env=" + builds.secret_variables.at(key));
+  const compose::SecretSource& secret = bake.builds.secrets.at(key);
+  if (!secret.file.empty()) return id + "," + field("src=" + absolute_path(secret.file, bake.folder, home_of(host)));
+  if (!secret.value) return id + "," + field("env=" + bake.builds.secret_variables.at(key));
   const std::string variable = fmt::format("TERRACE_BUILD_SECRET_{}", command.environment.size());
   command.environment.emplace_back(variable, *secret.value);
   return id + ",env=" + variable;
+}
+
+// Makes each path of this machine absolute. A list has commas between its items.
+void resolve_paths(const std::string& folder, const std::string& home, Json& definition) {
+  const auto resolve = [&](Json& list, std::initializer_list<std::string_view> prefixes) {
+    if (!list.is_string() || list == "") return;
+    std::vector<std::string> items = split(list.get<std::string>(), ',');
+    for (std::string& item : items) {
+      for (const std::string_view prefix : prefixes) {
+        if (item.starts_with(prefix))
+          item = std::string(prefix) + absolute_path(item.substr(prefix.size()), folder, home);
+      }
+    }
+    list = joined(items, ",");
+  };
+  const auto resolve_context = [&](Json& context) {
+    resolve(context, {"oci-layout://"});
+    if (context.is_string() && compose::is_local_context(context.get<std::string>()))
+      context = absolute_path(context.get<std::string>(), folder, home);
+  };
+  for (auto& [key, value] : definition.items()) {
+    if (key == "context") resolve_context(value);
+    if (!value.is_structured()) continue;
+    for (Json& each : value) {
+      if (key == "additional_contexts") resolve_context(each);
+      if (key == "ssh") resolve(each, {""});
+      if (key.starts_with("cache_") && json_text(each).find("type=local") != std::string::npos)
+        resolve(each, {"src=", "dest="});
+    }
+  }
 }
 
 // Returns a Compose file that has only the builds. Adds the values of their secrets to the command's environment.
@@ -91,8 +123,9 @@ Json bake_file(const Host& host, const Bake& bake, Command& command) {
     if (build.problem) continue;
     Json definition = build.definition;
     for (const char* key : {"tags", "provenance", "sbom", "secrets"}) definition.erase(key);
+    resolve_paths(bake.folder, home_of(host), definition);
     for (const Json& each : list_at(build.definition, "secrets"))
-      definition["x-bake"]["secret"].push_back(secret_option(host, each, bake.builds, command));
+      definition["x-bake"]["secret"].push_back(secret_option(host, each, bake, command));
     definition["platforms"] = bake.platforms;
     Json caches = list_at(definition, "cache_from");
     std::erase_if(caches.get_ref<Json::array_t&>(), is_local_cache);
@@ -223,10 +256,10 @@ Result<std::map<std::string, std::string>> Buildx::bake(const Bake& bake) const 
   const Settings settings = TRY(settings_with(host_, bake.login));
   const std::string metadata = join_path(settings.folder.path(), "metadata.json");
   // Attestations have the time of the build, and would give unchanged source a new digest. Like Compose, the build
-  // may read the files that it names outside of its folder.
+  // may read the files that it names outside of its folder. bake reads .env in its working directory, which has none.
   Command command{
       {"docker", "buildx", "bake", "--file=-", "--push", "--progress=plain", "--metadata-file=" + metadata, "--"},
-      bake.folder,
+      settings.folder.path(),
       {{"BUILDX_NO_DEFAULT_ATTESTATIONS", "1"}, {"BUILDX_BAKE_ENTITLEMENTS_FS", "0"}}};
   command.environment.insert(command.environment.end(), settings.variables.begin(), settings.variables.end());
   const std::set<std::string> grants = grants_for(bake.builds);

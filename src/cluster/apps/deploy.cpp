@@ -96,6 +96,7 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
 Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit) {
   const LocalApp& app = plan.app;
   AppVersion version{app.package.files, "", "", app.package.sources};
+  TRY(plan.choice.record_over(plan.desired));  // before any secret is stored
   TRY(keep_running_secrets(apps, plan));
   version.secrets = TRY(store_secrets(apps, plan));
   const std::string name = TRY(apps.add_version(app.name, app.version, std::move(version)));
@@ -103,10 +104,10 @@ Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::strin
   change.origin.commit = commit;
   const std::string id = TRY(apps.update_desired(app.name, change, [&](DesiredApp& desired) -> Status<> {
     TRY(may_deploy(app.name, desired));
+    desired.project = TRY(plan.choice.record_over(desired));
     desired.version = name;
     desired.looks_up = desired.migrates = true;
     desired.unlists = plan.unlists;
-    desired.project = plan.origin;
     desired.is_removed = false;
     return {};
   }));

@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 
 #include "app/admission/admission.h"
-#include "app/volumes/sharing.h"
+#include "app/render/description.h"
 #include "app/volumes/users.h"
-#include "cluster/apps/app_name.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
+#include "cluster/apps/shared_data.h"
 #include "compose/stack.h"
 
 namespace terrace::cluster {
@@ -59,6 +59,26 @@ Result<compose::EarlierMounts> earlier_mounts(const Apps& apps, const DeployPlan
   return earlier;
 }
 
+// Only a build could tell whether an image changes, and it would push that to the application's repository.
+Result<bool> changes_nothing(const Apps& apps, const DeployPlan& plan) {
+  if (!plan.running || plan.desired.version != plan.running_name || !plan.app.package.builds.services.empty() ||
+      app::describe_version(plan.app.package.composition) != app::describe_version(plan.running->composition))
+    return false;
+  for (const auto& [key, value] : plan.app.secrets) {
+    const std::optional<app::SecretValue> stored = TRY(apps.read_parameter(apps.parameter_of(plan.app.name, key)));
+    if (!stored || stored->value != value) return false;
+  }
+  return true;
+}
+
+std::string heading_of(const DeployPlan& plan) {
+  const std::string& app = plan.app.name;
+  if (plan.desired.version.empty()) return fmt::format("This deploy creates the application {}.", app);
+  if (plan.desired.is_removed)
+    return fmt::format("This deploy replaces the removed application {}, and takes its volumes.", app);
+  return fmt::format("This deploy replaces the application {}.", app);
+}
+
 class DeployChecks {
  public:
   DeployChecks(Apps& apps, DeployPlan& plan)
@@ -73,7 +93,11 @@ class DeployChecks {
     app::AdmissionFacts facts = apps_.admission_facts(report_);
     facts.scales = &scales_;
     if (plan_.running) facts.running.push_back(plan_.running->composition);
+    facts.shared = TRY(find_shared_data(
+        apps_, report_,
+        {app_.name, composition_, plan_.running ? &plan_.running->composition : nullptr, app_.secrets}));
     TRY(checked(app::admit(app_.name, composition_, facts)));
+    for (const app::SharedUse& each : facts.shared) warn(each.problem().summary + ". " + each.problem().detail);
     TRY(check_lost_listing());
     warn_of_old_leader();
     warn_of_separate_copies();
@@ -96,10 +120,7 @@ class DeployChecks {
                               app_.name));
   }
 
-  void warn(std::string text) {
-    std::vector<std::string>& warnings = app_.package.warnings;
-    if (std::ranges::count(warnings, text) == 0) apps_.reporter.caution(warnings.emplace_back(std::move(text)));
-  }
+  void warn(std::string text) { plan_.warn(apps_.reporter, std::move(text)); }
 
   void warn_of_old_leader() {
     const auto has_order = [](const auto& each) { return !each.second.dependencies.empty(); };
@@ -126,10 +147,6 @@ class DeployChecks {
   }
 
   void warn_of_volumes() {
-    if (report_.data) {
-      for (const app::SharedUse& each : app::new_shared_uses(app_.name, composition_, report_.data->volumes))
-        warn(each.problem.summary + ". " + each.problem.detail);
-    }
     for (const std::string& each : image_volume_warnings(report_, app_.name)) warn(each);
     if (!plan_.running) return;
     const std::map<std::string, app::AppVolume> before = app::read_volumes(app_.name, plan_.running->composition);
@@ -194,6 +211,11 @@ class DeployChecks {
 
 }  // namespace
 
+void DeployPlan::warn(Reporter& reporter, std::string text) {
+  std::vector<std::string>& warnings = app.package.warnings;
+  if (std::ranges::count(warnings, text) == 0) reporter.caution(warnings.emplace_back(std::move(text)));
+}
+
 Status<> may_deploy(const std::string& app, const DesiredApp& desired) {
   if (desired.repository.empty() || desired.is_removed) return {};
   return refuse(app + " comes from the repository", "Change it there.");
@@ -216,10 +238,14 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   TRY(apps.read_settings());
   DeployPlan plan;
   plan.folder = folder.path();
-  plan.origin = folder.origin(apps.variables(folder.folder_name()));
-  const std::string name = plan.app.name = TRY(choose_name(apps, folder, plan.origin));
+  plan.choice = TRY(choose_name(apps, folder));
+  const std::string name = plan.app.name = plan.choice.name;
   if (app::check_app_name(name).ok()) TRY(refresh_deploy(apps, plan));
-  plan.app = TRY(checked(folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)))));
+  Result<LocalApp, AppProblem> local = folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)));
+  if (!local.ok() && plan.choice.unless_equal) return Failure{*plan.choice.unless_equal};
+  plan.app = TRY(checked(std::move(local)));
+  if (plan.choice.unless_equal && !TRY(changes_nothing(apps, plan))) return Failure{*plan.choice.unless_equal};
+  apps.reporter.say(heading_of(plan));
   report_warnings(apps.reporter, plan.app.package);
   return plan;
 }

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "cluster/apps/app_name.h"
 #include "cluster/apps/apps.h"
 #include "cluster/apps/folder.h"
 
@@ -18,7 +19,7 @@ struct DeployedVersion {
 struct DeployPlan {
   LocalApp app;
   std::string folder;
-  ProjectOrigin origin;
+  AppName choice;
   DesiredApp desired;
   AppsReport report;
   std::string running_name;  // empty if the application is not deployed
@@ -28,6 +29,9 @@ struct DeployPlan {
   std::set<std::string> changed_secrets;
   bool awaits_database = false;
   bool unlists = false;
+
+  // Reports a warning, unless the project has it already.
+  void warn(Reporter& reporter, std::string text);
 };
 
 // Reads the project, and what the cluster has of it.

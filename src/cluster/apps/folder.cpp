@@ -5,7 +5,13 @@
 #include <filesystem>
 #include <set>
 #include "base/encoding.h"
+#include "base/shell.h"
+#include "cluster/apps/app_choice.h"
 #include "cluster/apps/project_files.h"
+#include "cluster/directory/secret_files.h"
+#include "cluster/secrets/certificates.h"
+#include "compose/secret_references.h"
+#include "compose/syntax.h"
 
 namespace terrace::cluster {
 
@@ -54,6 +60,31 @@ Status<AppProblem> check_name(const std::string& name) {
   const Status<AppProblem> checked = app::check_app_name(name);
   if (checked.ok()) return {};
   return Failure{AppProblem{checked.error().summary, checked.error().detail + " Choose another name with -name."}};
+}
+
+// Quotes only the value of an option.
+std::string as_typed(const std::string& argument) {
+  static const RE2 kOption("(?s)(--?[a-z-]+=)(.+)");
+  std::string name, value;
+  return RE2::FullMatch(argument, kOption, &name, &value) ? name + shell_argument(value) : shell_argument(argument);
+}
+
+// buildx reads these itself: the files, and the variables of the shell.
+Status<AppProblem> check_build_secrets(const compose::Builds& builds, const std::string& folder, const Host& host) {
+  for (const auto& [key, secret] : builds.secrets) {
+    const std::string variable = builds.secret_variables.contains(key) ? builds.secret_variables.at(key) : "";
+    if (variable == kPassphraseVariable)
+      return Failure{AppProblem{fmt::format("The secret {} would give a build the cluster's passphrase", key),
+                                "Give it another variable."}};
+    std::string value = !secret.value && host.has_variable(variable) ? host.environment.at(variable) : "";
+    if (!secret.file.empty())
+      value = start_of_file(absolute_path(secret.file, folder, home_of(host)), compose::kMaxSecretBytes);
+    if (compose::is_reference(value))
+      return Failure{
+          AppProblem{fmt::format("A build can't use the secret:// of the secret {}", key),
+                     "The build runs on this machine, and gets no stored secret. Give the secret its value."}};
+  }
+  return {};
 }
 
 }  // namespace
@@ -114,9 +145,18 @@ std::string AppFolder::stated_name(const Variables& variables) const {
 
 ProjectOrigin AppFolder::origin(const Variables& variables) const {
   const fs::path directory = project_directory();
-  const std::string remote = tree_->remote();
-  const std::string inside = clean_path(join_path(remote, directory.lexically_relative(tree_->root()).string()));
-  return {stated_name(variables), to_utf8(directory.string()), remote.empty() ? "" : to_utf8(inside)};
+  const WorkTree::Remote remote = tree_->remote();
+  const std::string inside = clean_path(join_path(remote.name, directory.lexically_relative(tree_->root()).string()));
+  ProjectOrigin origin{stated_name(variables), to_utf8(directory.string()), remote.name.empty() ? "" : to_utf8(inside)};
+  origin.folders = {{folder_key(origin, to_utf8(remote.address)), 0}};
+  return origin;
+}
+
+std::string AppFolder::command_with_name(const std::string& name) const {
+  const std::string elsewhere = options_.chdir.empty() ? "" : as_typed("-chdir=" + options_.chdir) + " ";
+  std::string command = fmt::format("terrace {}apps deploy -name={}", elsewhere, name);
+  for (const std::string& each : options_.arguments) command += " " + as_typed(each);
+  return command;
 }
 
 std::string AppFolder::new_name(const Variables& variables) const {
@@ -129,13 +169,23 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
                                              compose::EarlierMounts earlier) const {
   TRY(check_name(name));
   FolderReader files = reader();
-  const FileReader read = std::bind_front(&FolderReader::read, &files);
-  ProjectFiles local(path(), files, *tree_, options_.uploads);
+  ProjectFiles local(path(), files, *tree_, options_.uploads, home_of(host_));
+  // Whatever is read here may leave this machine.
+  const FileReader read = [&](const std::string& file) {
+    compose::judge_files(compose::WayOut::kOther, {{compose::shown_path(file), local.privacy_of_place(file)}},
+                         name + " reads", "Remove it from the project's files.");
+    return files.read(file);
+  };
   const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier)};
   app::AppPackage package = TRY(app::package_application(name, read, with_assignments(variables), options));
   for (const auto& [variable, value] : with_assignments({}))
     std::erase(package.warnings, variable + " in .env is not used.");
   std::map<std::string, std::string> secrets = TRY(app::read_secret_values(package, read));
+  for (const auto& [key, value] : secrets) {
+    if (compose::has_reference(value))
+      package.warnings.push_back(compose::unfilled_reference_warning("The secret " + key));
+  }
+  TRY(check_build_secrets(package.builds, path(), host_));
   for (const char* variable : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
     if (host_.has_variable(variable))
       package.warnings.push_back(
@@ -143,6 +193,21 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
   }
   const std::string version = version_of(package.files);
   return LocalApp{name, version, std::move(package), std::move(secrets)};
+}
+
+std::string home_of(const Host& host) {
+  return host.has_variable("HOME") ? host.environment.at("HOME") : "";
+}
+
+Status<> check_upload(const std::string& path) {
+  if (!is_cluster_secret(path)) return {};
+  try {
+    compose::judge_files(compose::WayOut::kOther, {{path, compose::Privacy::kOfCluster}}, "The command would upload",
+                         "Name a path without it.");
+  } catch (const AppProblem& problem) {
+    return refuse(problem.summary, problem.detail);
+  }
+  return {};
 }
 
 void report_warnings(Reporter& reporter, const app::AppPackage& package) {

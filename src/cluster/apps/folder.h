@@ -28,6 +28,9 @@ struct FolderOptions {
   std::vector<std::string> files;
   std::vector<std::string> env_files;
   std::vector<std::string> uploads;
+  // As they were typed, for advice.
+  std::string chdir;
+  std::vector<std::string> arguments;
 };
 
 class AppFolder {
@@ -39,8 +42,10 @@ class AppFolder {
   const std::string& given_name() const { return options_.name; }
   // Returns the name of the first Compose file's folder, as an application's name.
   std::string folder_name() const;
-  // Its name is an application's name, too.
+  // Its name is an application's name, too. Its only folder is its own.
   ProjectOrigin origin(const Variables& variables) const;
+  // Returns the deploy that was typed, with -name.
+  std::string command_with_name(const std::string& name) const;
   // Returns the name that the project gets in a cluster that does not have it.
   std::string new_name(const Variables& variables) const;
 
@@ -59,6 +64,12 @@ class AppFolder {
   FolderOptions options_;  // all paths start at the folder
   std::shared_ptr<WorkTree> tree_;
 };
+
+// May be empty.
+std::string home_of(const Host& host);
+
+// Fails if a file that is no part of a project must not leave this machine.
+Status<> check_upload(const std::string& path);
 
 // Reports the translations and the warnings of a project, with the harmless ones as one group.
 void report_warnings(Reporter& reporter, const app::AppPackage& package);

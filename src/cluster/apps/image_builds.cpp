@@ -7,6 +7,7 @@
 #include "app/registry/built_tags.h"
 #include "app/registry/ecr_login.h"
 #include "base/json_fields.h"
+#include "cluster/apps/app_listing.h"
 #include "cluster/apps/secrets.h"
 #include "compose/syntax.h"
 
@@ -28,11 +29,18 @@ PinnedImages built_images(const Apps& apps, const DeployPlan& plan) {
 }
 
 // Returns whether the cluster has pulled an image of that repository for the running version.
-bool has_pulled(const DeployPlan& plan, const std::string& image) {
+bool has_pulled_from(const DeployPlan& plan, const std::string& image) {
   return plan.running &&
          std::ranges::any_of(plan.running->stored.version.images.value_or(PinnedImages()), [&](const auto& each) {
            return compose::repository_of(each.second) == compose::repository_of(image);
          });
+}
+
+// Returns whether it has pulled this very tag.
+bool has_pulled(const DeployPlan& plan, const std::string& image) {
+  return plan.running && has_pulled_from(plan, image) &&
+         std::ranges::any_of(app::read_services(plan.running->composition),
+                             [&](const auto& each) { return each.second.image == image; });
 }
 
 Result<RegistryLogin> log_in(const Apps& apps, const std::string& repository) {
@@ -52,10 +60,29 @@ Result<bool> can_pull(Apps& apps, const Buildx& buildx, const DeployPlan& plan, 
   if (has_pulled(plan, image)) return true;
   const Buildx::Presence presence = TRY(buildx.look_up(image, std::nullopt));
   // A registry that denies the operator may let the cluster in.
+  if (presence != Buildx::Presence::kMissing && has_pulled_from(plan, image)) return true;
   if (presence == Buildx::Presence::kDenied) return has_login(apps, image, listed == nullptr);
   if (presence != Buildx::Presence::kUnknown) return presence == Buildx::Presence::kPresent;
   if (built_images(apps, plan).contains(service)) return false;
   apps.reporter.caution(fmt::format("docker buildx can't tell whether {} can be pulled.", image));
+  return true;
+}
+
+// An application that is not listed runs the official images that it names, as with version 0.2. Once it is listed, or
+// must be, it builds them. So these are all of its builds, or none.
+Result<bool> runs_official_images(const Apps& apps, const Buildx& buildx, const DeployPlan& plan) {
+  if (apps.listed(plan.app.name) != nullptr || TRY(lacks_database(apps, plan.app))) return false;
+  std::set<std::string> images;
+  for (const std::string& service : plan.builds)
+    images.insert(plan.app.package.builds.services.at(service).official_image);
+  if (images.contains("")) return false;
+  for (const std::string& image : images) {
+    if (has_pulled(plan, image)) continue;
+    const Buildx::Presence presence = TRY(buildx.look_up(image, std::nullopt));
+    if (presence == Buildx::Presence::kMissing || presence == Buildx::Presence::kDenied) return false;
+    if (presence == Buildx::Presence::kUnknown)
+      apps.reporter.caution(fmt::format("docker buildx can't tell whether {} can be pulled.", image));
+  }
   return true;
 }
 
@@ -101,6 +128,18 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
     if (build.problem) return refused(*build.problem);
     plan.builds.insert(service);
   }
+  const bool is_unbuilt = !options.builds_all && !plan.builds.empty() && TRY(runs_official_images(apps, buildx, plan));
+  for (const std::string& service : plan.builds) {
+    const compose::Build& build = plan.app.package.builds.services.at(service);
+    if (is_unbuilt)
+      plan.warn(apps.reporter, fmt::format("{} is not built, and runs {} from Docker Hub, because {} is not listed. To "
+                                           "build it, add -build.",
+                                           service, build.official_image, plan.app.name));
+    for (const std::string& warning : build.warnings) {
+      if (!is_unbuilt && !build.image.empty()) plan.warn(apps.reporter, warning);
+    }
+  }
+  if (is_unbuilt) plan.builds.clear();
   return {};
 }
 

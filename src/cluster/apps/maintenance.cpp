@@ -4,6 +4,7 @@
 
 #include "base/age.h"
 #include "base/encoding.h"
+#include "cluster/apps/folder.h"
 #include "cluster/health/health_nodes.h"
 #include "cluster/wait.h"
 
@@ -14,6 +15,7 @@ Result<std::string> read_maintenance_page(FileSystem& files, const std::string& 
   const Failure<Error> too_large = refuse("The maintenance page is too large",
                                           fmt::format("{} has more than {} KiB. Serve its pictures from another host.",
                                                       path, kMaxMaintenancePageBytes >> 10U));
+  TRY(check_upload(path));
   if (TRY(on_disk(unreadable, files.info(path))).size > kMaxMaintenancePageBytes) return too_large;
   std::string page = TRY(on_disk(unreadable, files.read(path)));
   if (page.size() > kMaxMaintenancePageBytes) return too_large;

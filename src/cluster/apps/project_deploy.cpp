@@ -89,8 +89,7 @@ Result<ProjectDeploy> deploy_project(const Host& host, Processes& processes, App
 
 Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables) {
   LocalApp local = TRY(folder.read(folder.new_name(variables), variables));
-  const Scales scales;  // it has no others than those of its files
-  TRY(app::admit(local.name, local.package.composition, {.scales = &scales}));
+  TRY(app::admit(local.name, local.package.composition, {}));
   return local;
 }
 

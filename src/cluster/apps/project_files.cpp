@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/apps/build_context.h"
+#include "cluster/directory/secret_files.h"
 #include "compose/syntax.h"
 
 namespace terrace::cluster {
@@ -22,9 +24,14 @@ bool has_path_below(const std::set<std::string>& paths, const fs::path& folder) 
 
 }  // namespace
 
+std::string absolute_path(const std::string& path, const std::string& folder, const std::string& home) {
+  const bool is_in_home = !home.empty() && (path == "~" || path.starts_with("~/"));
+  return clean_path(is_in_home ? home + path.substr(1) : join_path(folder, path));
+}
+
 ProjectFiles::ProjectFiles(fs::path folder, const FolderReader& reader, WorkTree& tree,
-                           const std::vector<std::string>& uploads)
-    : folder_(std::move(folder)), reader_(reader), tree_(tree) {
+                           const std::vector<std::string>& uploads, std::string home)
+    : folder_(std::move(folder)), reader_(reader), tree_(tree), home_(std::move(home)) {
   for (const std::string& path : uploads) {
     std::error_code error;
     uploads_.insert(place_of(path));
@@ -37,6 +44,32 @@ fs::path ProjectFiles::place_of(const std::string& path) const {
   const fs::path whole = clean_path(join_path(folder_.string(), path));
   const fs::path parent = fs::weakly_canonical(whole.parent_path(), error);
   return error ? whole : parent / whole.filename();
+}
+
+fs::path ProjectFiles::target_of(const std::string& path) const {
+  std::error_code error;
+  const fs::path whole = absolute_path(path, folder_, home_), target = fs::weakly_canonical(whole, error);
+  return error ? whole : target;
+}
+
+compose::Privacy ProjectFiles::privacy_of_place(const std::string& path) const {
+  return is_cluster_secret(absolute_path(path, folder_, home_)) ? compose::Privacy::kOfCluster
+                                                                : compose::Privacy::kNone;
+}
+
+std::string ProjectFiles::place_outside(const std::string& path) const {
+  const std::string target = target_of(path);
+  return reader_.is_in_project(target) ? "" : target;
+}
+
+compose::LocalContext ProjectFiles::look_at_context(const std::string& path, const std::string& dockerfile,
+                                                    const std::vector<std::string>& secrets) {
+  const auto [known, is_new] = contexts_.try_emplace({path, dockerfile});
+  if (!is_new) return known->second;
+  BuildContext context{target_of(path), {}, {}, folder_};
+  if (!dockerfile.empty()) context.dockerfile = place_of(absolute_path(dockerfile, folder_, home_));
+  for (const std::string& each : secrets) context.secrets.insert(target_of(each));
+  return known->second = find_private_files(context);
 }
 
 bool ProjectFiles::is_uploaded(const fs::path& path) const {

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "cluster/apps/backups.h"
 #include "cluster/apps/secrets.h"
+#include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
 #include "compose/files.h"
 
@@ -77,6 +78,8 @@ class Restore {
     TRY(read_application());
     TRY(deployed() == nullptr ? check_application() : read_running_version());
     TRY(compare_secrets());
+    TRY(check_database_secret());
+    if (target_ != backup_.app) TRY(check_shared_data());
     if (options_.takes_secrets) requested.secrets = other_secrets_;
     if (!running.empty()) return requested;
     TRY(match_copies());
@@ -142,8 +145,7 @@ class Restore {
   }
 
   Status<> check_target() const {
-    const ListedApp* listed = apps_.listed(target_);
-    if (!loads_database() || (listed != nullptr && listed->database)) return {};
+    if (!loads_database() || has_database(target_)) return {};
     return refuse(
         target_ + " has no database",
         fmt::format("The backup has one. Give {} \"database = true\" under applications in cluster.tfvars, and "
@@ -165,8 +167,37 @@ class Restore {
       return {};
     }
     application_ = TRY(std::move(read));
-    const ListedApp* listed = apps_.listed(target_);
-    if (listed != nullptr && listed->database) application_.secrets.erase(app::kDatabaseSecret);
+    const bool was_managed = backup_.database || backup_.missing.contains(kDatabasePart);
+    if (was_managed || has_database(target_) || (options_.from.empty() && has_database(backup_.app)))
+      withholds_database_ = application_.secrets.erase(app::kDatabaseSecret) > 0;
+    return {};
+  }
+
+  bool has_database(const std::string& app) const {
+    const ListedApp* listed = apps_.listed(app);
+    return listed != nullptr && listed->database;
+  }
+
+  // A secret that terrace manages belongs to one database, and is never restored.
+  Status<> check_database_secret() const {
+    if (!withholds_database_ || deployed() != nullptr || has_database(target_) ||
+        TRY(apps_.read_parameter(apps_.parameter_of(target_, app::kDatabaseSecret))))
+      return {};
+    return refuse(target_ + " has no database",
+                  fmt::format("The backup's version needs {0}, and that of {1} is never copied. Give {2} \"database = "
+                              "true\" under applications in cluster.tfvars, and run \"terrace up applications\". For a "
+                              "database elsewhere, run \"terrace apps secret set {2} {0}\".",
+                              app::kDatabaseSecret, backup_.app, target_));
+  }
+
+  Status<> check_shared_data() {
+    source_version_ =
+        TRY(checked(app::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
+    if (options_.takes_secrets) copied_secrets_.insert(other_secrets_.begin(), other_secrets_.end());
+    const std::vector<std::string> warnings =
+        TRY(app::check_copy(app::storage_uses(backup_.app, source_version_, application_.secrets),
+                            app::storage_uses(target_, composition_, copied_secrets_), deployed() != nullptr));
+    for (const std::string& warning : warnings) apps_.reporter.caution(warning);
     return {};
   }
 
@@ -183,6 +214,7 @@ class Restore {
           deployed() != nullptr && (!present || std::ranges::count(deployed()->rejected_secrets, key) > 0);
       if (is_unknown || (present && present->value != application_.secrets.at(key)))
         other_secrets_[key] = application_.secrets.at(key);
+      if (deployed() == nullptr && !present) copied_secrets_[key] = application_.secrets.at(key);
     }
     return {};
   }
@@ -201,7 +233,11 @@ class Restore {
   Status<> check_application() {
     use_own_images();
     composition_ = TRY(checked(app::read_composition(target_, application_.version.files, apps_.variables(target_))));
-    const Status<AppProblem> fits = app::admit(target_, composition_, apps_.admission_facts(report_));
+    app::AdmissionFacts facts = apps_.admission_facts(report_);
+    facts.shared = TRY(find_shared_data(apps_, report_, {target_, composition_}));
+    // check_shared_data() has the stricter rule for the source.
+    std::erase_if(facts.shared, [&](const app::SharedUse& each) { return each.other.app == backup_.app; });
+    const Status<AppProblem> fits = app::admit(target_, composition_, facts);
     if (fits.ok()) return {};
     return refuse(
         fmt::format("The backup's version can't be deployed as {}", target_),
@@ -234,8 +270,15 @@ class Restore {
       reporter.say(options_.skips_backup ? "Their present data is lost." : "Their present data is backed up first.");
     if (!options_.scope.is_whole()) reporter.say("All other data stays as it is, and may be newer.");
     show_secrets();
-    return confirm_restore(apps_, {"Restore", fmt::format("Do you really want to restore {}?", target_)},
-                           options_.consent, options_.skips_backup, overwrites);
+    Question question{"Restore", fmt::format("Do you really want to restore {}?", target_)};
+    if (target_ != backup_.app && !copied_secrets_.empty()) {
+      const std::string copied =
+          fmt::format("{0} gets these secrets of {1}, which may lead to the services and data of {1}: {2}.", target_,
+                      backup_.app, fmt::join(std::views::keys(copied_secrets_), ", "));
+      if (options_.consent.auto_approve) reporter.caution(copied);
+      question.detail = copied;
+    }
+    return confirm_restore(apps_, question, options_.consent, options_.skips_backup, overwrites);
   }
 
   // Returns the present data that the restore replaces, if there is any.
@@ -284,11 +327,8 @@ class Restore {
     for (VolumeReport& each : present_.volumes) {
       if (each.id.empty()) each.id = app::copy_id(each.name, each.instance);
     }
-    if (target_ != backup_.app) {
-      const app::Composition source =
-          TRY(checked(app::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
-      present_.names = TRY(app::names_in_copy(backup_.app, source, target_, composition_, deployed() != nullptr));
-    }
+    if (target_ != backup_.app)
+      present_.names = app::names_in_copy(backup_.app, source_version_, target_, composition_);
     copies_ = TRY(app::match_copies(backup_, present_));
     return {};
   }
@@ -391,9 +431,12 @@ class Restore {
   AppsReport report_;
   BackupPassword password_;
   BackedUpApp application_;
-  SecretVersions held_secrets_;                       // by the running version
-  std::map<std::string, std::string> other_secrets_;  // the backup's values that differ, by key
-  app::Composition composition_;                      // that it runs afterwards
+  SecretVersions held_secrets_;                        // by the running version
+  std::map<std::string, std::string> other_secrets_;   // the backup's values that differ, by key
+  std::map<std::string, std::string> copied_secrets_;  // those that the target gets
+  bool withholds_database_ = false;                    // the backup has a managed database_url
+  app::Composition source_version_;                    // of a copy
+  app::Composition composition_;                       // that it runs afterwards
   app::RestoreTarget present_;
   std::vector<RestoredCopy> copies_;
 };

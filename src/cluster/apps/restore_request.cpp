@@ -39,8 +39,8 @@ std::string restore_job_id(const Cluster& cluster, const DataReport& data, const
 Status<> check_stoppable(const std::vector<VolumeReport>& present, const std::string& app, const std::string& volume) {
   for (const VolumeReport& each : present) {
     if (each.name == volume && (each.app == app ? each.is_tied : each.is_used))
-      return refuse("Another application or a global service uses " + volume,
-                    "A restore can't stop it. Remove it for the time of the restore.");
+      return refuse("Another application, a global service or another mount uses the files of " + volume,
+                    "A restore would replace them there, too. Remove it for the time of the restore.");
   }
   return {};
 }

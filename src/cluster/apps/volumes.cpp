@@ -7,6 +7,7 @@
 
 #include "app/volumes/users.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
 
 namespace terrace::cluster {
@@ -48,11 +49,23 @@ Status<> check_deletable(const VolumeReport& copy, const std::string& app, bool 
         fmt::format("It is a bind mount, or belongs to no application. Delete it on its node: \"terrace ssh {}\".",
                     copy.instance));
   if (copy.is_tied)
-    return refuse(fmt::format("Another application or a global service uses {} on {}", copy.name, copy.instance),
+    return refuse(fmt::format("Another application, a global service or another mount uses the files of {} on {}",
+                              copy.name, copy.instance),
                   "Remove that one first.");
   if (!copy.is_used || (copy.is_split && is_selected)) return {};
   return refuse(fmt::format("{} uses {}", copy.app, copy.name),
                 fmt::format("Scale its services to 0, or run \"terrace apps remove {}\".", copy.app));
+}
+
+// Returns the sentence for a volume whose files are not Docker's own, or an empty string. Such files may have other
+// names, and an older leader would erase them through this one.
+Result<std::string> staying_files(const Apps& apps, const AppsReport& report, const DataRequest& request) {
+  const std::optional<app::StorageUse> use = TRY(find_stored_volume(apps, request.app, request.volume));
+  if (!use || !use->has_driver) return std::string();
+  if (!report.features.contains(feature::kFolderVolumes))
+    return agent_too_old("deleting a volume with its own driver or driver_opts");
+  return fmt::format("terrace forgets only the name. The files stay {}.",
+                     use->storage.kind == app::Storage::kVolume ? "with its driver" : "in " + use->storage.path);
 }
 
 }  // namespace
@@ -95,9 +108,10 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, cons
     if (request.instances.size() > 1 && !is_lost && (each.is_used || is_foreign)) return needs_node(copies);
     TRY(check_deletable(each, request.app, !node.empty()));
   }
+  const std::string staying = is_lost ? "" : TRY(staying_files(apps, report, request));
   const std::string what = is_lost ? "It is lost. The tasks that wait for a restore then start without its data."
-                                   : "This deletes its files:\n" + copy_lines(copies) +
-                                         "Its backups stay, but no later deploy waits for them." +
+                                   : (staying.empty() ? "This deletes its files:" : staying) + "\n" +
+                                         copy_lines(copies) + "Its backups stay, but no later deploy waits for them." +
                                          (copies.front().is_used ? " Its services restart with the other copy." : "");
   TRY(consent.allow(apps.cluster.values, {.summary = fmt::format("Deleting {} needs -allow-data-loss", volume),
                                           .cause = what,
@@ -105,6 +119,7 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, cons
   TRY(consent.ask(apps.reporter,
                   {"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app), what,
                    apps.cluster.values.name}));
+  if (consent.auto_approve) apps.reporter.note(staying);
   return request_data_job(apps.cluster, apps.reporter, std::move(request));
 }
 
@@ -119,10 +134,11 @@ Result<std::string> request_move(Apps& apps, const std::string& volume, const st
     return refuse(fmt::format("{} is on {} already", volume, target), "Nothing was changed.");
   if (!copy.is_movable)
     return refuse(fmt::format("{} can't move from {}", volume, copy.instance),
-                  copy.is_lost         ? fmt::format("It is lost. Run \"terrace apps restore {} -lost\".", copy.app)
-                  : !copy.is_supported ? "Only the named volumes that terrace has placed can move."
-                                       : "Its node is not ready, or another application or a global service uses a "
-                                         "volume of its services. Run \"terrace apps volumes\".");
+                  copy.is_lost ? fmt::format("It is lost. Run \"terrace apps restore {} -lost\".", copy.app)
+                  : !copy.is_supported
+                      ? "Only the named volumes that terrace has placed can move."
+                      : "Its node is not ready, or another application, a global service or another mount uses a "
+                        "volume of its services. Run \"terrace apps volumes\".");
   return request_data_job(
       apps.cluster, apps.reporter,
       {.kind = DataJobKind::kMove, .app = copy.app, .instance = copy.instance, .volume = volume, .target = target});

@@ -1,5 +1,7 @@
 #include "cluster/apps/work_tree.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <re2/re2.h>
 
@@ -59,17 +61,29 @@ WorkTree::Output WorkTree::git(const fs::path& top, const std::vector<std::strin
   return output;
 }
 
-std::string WorkTree::remote() const {
+WorkTree::Remote WorkTree::remote() const {
   static const RE2 kEnd(R"(([\w.~-]+/[\w.-]+?)(?:\.git)?/?\s*$)");
-  std::string name;
-  if (is_there(root_ / ".git"))
-    RE2::PartialMatch(git(root_, {"config", "--get", "remote.origin.url"}).text, kEnd, &name);
-  return ascii_lower(name);
+  static const RE2 kAddress(
+      R"((?:[\w+]+://)?(?:.*@)?(?:www\.|ssh\.|altssh\.)?([^:/]*)(?::\d+/|:/?|/)(.*?)(?:\.git)?/?\s*)");
+  if (!is_there(root_ / ".git")) return {};
+  std::string url = ascii_lower(git(root_, {"config", "--get", "remote.origin.url"}).text);
+  if (url.empty()) {
+    const std::string all = git(root_, {"config", "--get-regexp", R"(^remote\..*\.url$)"}).text;
+    if (std::ranges::count(all, '\n') == 1) url = ascii_lower(all.substr(all.find(' ') + 1));
+  }
+  std::string name, host, path;
+  if (!RE2::FullMatch(url, kAddress, &host, &path)) return {};
+  if (!RE2::PartialMatch(url, kEnd, &name)) name = host + "/" + path.substr(path.rfind('/') + 1);
+  return {name, host + "/" + path};
 }
 
 WorkTree::Listing WorkTree::list(const fs::path& holder, const fs::path& path) {
   fs::path top = top_of(holder, root_);
   const bool has_repository = !top.empty();
+  // What the outer repository ignores includes the repositories below it.
+  if (has_repository && top.string().starts_with(root_.string() + "/")) {
+    if (Listing outer = list(top.parent_path(), top); outer && outer->empty()) return outer;
+  }
   if (!has_repository) top = path.string().starts_with(root_.string() + "/") ? root_ : holder;
   if (!has_repository && !empty_repository_) {
     Result<TemporaryFolder, std::string> folder = TemporaryFolder::create();

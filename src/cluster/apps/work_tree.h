@@ -20,8 +20,12 @@ class WorkTree {
 
   // The top of the repository that has the folder, or else the folder. A repository that ignores it does not count.
   const std::filesystem::path& root() const { return root_; }
-  // Returns the end of the URL of the remote "origin", such as "acme/shop". May be empty.
-  std::string remote() const;
+  // The remote "origin", or else the only one. Both are empty without one.
+  struct Remote {
+    std::string name;     // the end of its URL, such as "acme/shop"
+    std::string address;  // such as "github.com/acme/shop", whatever the protocol and the user are
+  };
+  Remote remote() const;
 
   // The paths of files, links and nested repositories. nullopt stands for all that there is.
   using Listing = std::optional<std::set<std::string>>;

@@ -12,6 +12,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/folder.h"
 #include "cluster/data_requests.h"
 #include "cluster/transfer/dump_file.h"
 #include "cluster/transfer/restic.h"
@@ -58,6 +59,7 @@ Result<LocalData> survey(const std::string& path) {
   struct stat info {};
   const auto unreadable = [&](const std::string& cause) { return refuse("Cannot read " + path, cause + "."); };
   if (::stat(path.c_str(), &info) != 0) return unreadable(std::strerror(errno));
+  TRY(check_upload(path));
   LocalData data{S_ISDIR(info.st_mode), fmt::format("{}:{}", info.st_uid, info.st_gid), 0, 0, ""};
   std::pair newest(info.st_ctim.tv_sec, info.st_ctim.tv_nsec);
   if (!data.is_folder) data.bytes = static_cast<uint64_t>(info.st_size);
@@ -68,6 +70,7 @@ Result<LocalData> survey(const std::string& path) {
     if (::lstat(each->path().c_str(), &info) != 0 ||
         ((S_ISDIR(info.st_mode) || S_ISREG(info.st_mode)) && ::access(each->path().c_str(), R_OK) != 0))
       return refuse("Cannot read " + each->path().string(), std::string(std::strerror(errno)) + ".");
+    if (S_ISREG(info.st_mode)) TRY(check_upload(each->path()));
     ++data.entries;
     if (S_ISREG(info.st_mode)) data.bytes += static_cast<uint64_t>(info.st_size);
     newest = std::max(newest, std::pair(info.st_ctim.tv_sec, info.st_ctim.tv_nsec));

@@ -214,8 +214,9 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
-  report.features = {feature::kVerifiedUrls, feature::kHistory,      feature::kRestart,      feature::kMaintenance,
-                     feature::kRequestLogs,  feature::kVolumeCopies, feature::kHealthyOrder, feature::kImport};
+  report.features = {feature::kVerifiedUrls, feature::kHistory,     feature::kRestart,
+                     feature::kMaintenance,  feature::kRequestLogs, feature::kVolumeCopies,
+                     feature::kHealthyOrder, feature::kImport,      feature::kFolderVolumes};
   if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
   report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) {

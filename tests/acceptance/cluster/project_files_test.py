@@ -117,6 +117,12 @@ class Mounts(InRepository):
         for source in "./local.ini", "../outside", "./out/link":
             self.assertEqual(len(self.shipped(self.mounting(f"{source}:/x", words=[f"-upload={source}"]))), 1)
 
+    def test_too_many_mounts_of_many_files_are_named_as_the_cause(self):
+        self.write({f"conf/{number}": "x" for number in range(500)})
+        services = {f"s{number}": {"image": "a", "volumes": ["./conf:/c"]} for number in range(30)}
+        self.write({"compose.yaml": {"services": services}})
+        self.assertEqual(self.check(valid=False)["error"]["summary"], "The application is too large")
+
     def test_nothing_is_shipped_if_git_cannot_tell(self):
         self.write({"conf/a": "a"})
         self.mounting("./conf:/x")

@@ -1,4 +1,4 @@
-"""A team's repository on a cluster: names, builds, volumes from folders, secret variables, order, and old images. The
+"""A team's repository on a cluster: builds, volumes from folders, secret variables, order, and old images. The
 swarm's leader is a real agent with a mock Docker Engine."""
 
 import base64
@@ -95,30 +95,6 @@ class Projects(unittest.TestCase):
     def requests(self):
         return {key: each for key, each in self.bucket().items() if "/wanted/" in key or "/versions/" in key}
 
-    def test_no_project_takes_the_place_of_another(self):
-        def project(folder, service, **more):
-            return self.write(folder, {"services": {service: {"image": service}, "db": {"image": "db"}}} | more)
-
-        self.apps("deploy", "-detach", project("photos/docker", "photos"))
-        self.assertIn("-name=docker", self.apps("deploy", project("wiki/docker", "wiki"), code=1))
-        self.assertIn("-name=docker", self.apps("deploy", project("twin/docker", "photos"), code=1))
-        self.assertIn("-name=docker", self.apps("deploy", project("client/photos/docker", "photos"), code=1))
-        self.assertEqual(self.planned(project("wiki/docker", "wiki", name="wiki"))["name"], "wiki")
-        self.assertEqual(self.planned(project("photos/docker", "photos", name="photos"))["name"], "docker")
-        self.assertIn("-name=docker", self.apps("deploy", project("other", "wiki", name="docker"), code=1))
-
-        # As an older command has stored it.
-        key = "etcd/apps/wanted/docker.json"
-        until("the leader has looked it up", lambda: "look_up" not in json.loads(self.account.object(key)))
-        older = {name: each for name, each in json.loads(self.account.object(key)).items() if name != "project"}
-        self.account.s3.put_object(Bucket=self.account.bucket, Key=key, Body=json.dumps(older))
-        self.assertEqual(self.planned(project("clone/docker", "photos", name="photos"))["name"], "docker")
-        self.assertIn("-name=wiki", self.apps("deploy", project("wiki/docker", "wiki", name="wiki"), code=1))
-        unrelated = self.write(
-            "blog/docker", {"services": {"blog": {"image": "blog"}}}, **{".env": "COMPOSE_PROJECT_NAME=blog"}
-        )
-        self.assertEqual(self.planned(unrelated)["name"], "blog")
-
     def test_once_a_volume_always_a_volume(self):
         compose = {"services": {"web": {"image": "a", "volumes": ["./data:/data"]}}}
         folder = self.write("notes", compose)
@@ -142,7 +118,8 @@ class Projects(unittest.TestCase):
         self.apps("deploy", folder, code=1)
 
     def test_builds(self):
-        build = {"context": ".", "args": {"PRICE": "5$$", "TAG": None}, "tags": ["backend"], "cache_from": ["backend"]}
+        build = {"context": ".", "args": {"PRICE": "5$$", "TAG": None, "UNSET": None}}
+        build |= {"tags": ["backend"], "cache_from": ["backend"]}
         services = {
             "web": {"build": build, "image": "backend:latest"},
             "twin": {"build": build},
@@ -190,6 +167,7 @@ class Projects(unittest.TestCase):
         given = bake["file"]["services"]["twin"]["build"]
         self.assertEqual((given["args"], given["platforms"]), ({"PRICE": "5$$", "TAG": "7"}, ["linux/arm64"]))
         self.assertNotIn("backend", json.dumps(bake["file"]))
+        self.assertFalse(bake["has_dot_env"], "bake would read it")
         self.assertEqual(
             (bake["config"]["credsStore"], set(bake["config"]["auths"])), ("desktop", {"ghcr.io", REGISTRY})
         )
@@ -198,11 +176,35 @@ class Projects(unittest.TestCase):
         images = {name: each["image"] for name, each in self.engine.stacks["shop"]["services"].items()}
         self.assertEqual(images, {"web": built, "twin": built, "worker": built, "proxy": "acme/proxy:1"})
 
+    def test_a_new_tag_of_a_pulled_repository_is_built_if_it_is_missing(self):
+        def project(tag):
+            web = {"build": ".", "image": f"acme/web:{tag}"}
+            return self.write("tagged", {"services": {"web": web}}, Dockerfile="")
+
+        self.engine.digests["acme/web:1"] = "sha256:" + "a" * 64
+        self.apps("deploy", project(1))
+        missing = {"MOCK_INSPECT": "ERROR: a: not found"}
+        self.assertEqual(self.planned(project(1), **missing)["builds"], [])
+        self.assertEqual(self.planned(project(2), MOCK_INSPECT="401 Unauthorized")["builds"], [])
+        self.assertIn("tagged = {}", self.apps("deploy", project(2), code=1, **missing))
+
+    def test_an_unlisted_application_runs_the_official_image_that_it_would_build(self):
+        folder = self.write("edge", {"services": {"web": {"build": ".", "image": "caddy:2"}}}, Dockerfile="")
+        for variables in {}, {"PATH": "/none"}:
+            planned = self.planned(folder, **variables)
+            self.assertEqual((planned["builds"], "-build" in planned["warnings"][-1]), ([], True))
+        self.assertEqual(self.planned(folder, "-name=old")["builds"], ["web"])
+        self.assertIn("edge = {}", self.apps("deploy", "-build", folder, code=1))
+        self.assertIn("edge = {}", self.apps("deploy", folder, code=1, MOCK_INSPECT="pull access denied"))
+
     def test_a_secret_variable_reaches_only_docker(self):
         value = "s3cr3t $HOME {{.Node.ID}} 'a'"
         web = {"image": "a", "environment": {"URL": "secret://url", "PLAIN": "1"}}
         folder = self.write("vault", {"services": {"web": web}})
         said = self.apps("deploy", folder, code=1)
+        self.apps("secret", "set", "vault", "url", typed="secret://url", code=1)
+        self.apps("login", "registry.example.com", "ada", typed="secret://url", code=1)
+        self.assertIn("secret://", self.apps("run", "vault", "web", "--", "set", "secret://url", code=1))
         for typed in "first", value + "\n":
             said += self.apps("secret", "set", "vault", "url", typed=typed) + self.apps("deploy", folder)
         environment = self.engine.stacks["vault"]["services"]["web"]["environment"]

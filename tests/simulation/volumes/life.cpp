@@ -9,6 +9,7 @@
 #include "app/backups/restore_scope.h"
 #include "app/backups/restored_copies.h"
 #include "app/render/render.h"
+#include "app/volumes/sharing.h"
 #include "base/text.h"
 #include "node/apps/data/data_report.h"
 #include "simulation/volumes/shapes.h"
@@ -146,12 +147,16 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
   const bool is_deployed = leader_.view().is_deployed(app);
   const AppTarget target = is_deployed ? leader_.records.at(app).target : AppTarget{backup.version, {}};
   const app::Composition& version = leader_.versions.at(target.version);
-  Result<app::VolumeNames> names = app::VolumeNames();
-  if (app != backup.app)
-    names = app::names_in_copy(backup.app, leader_.versions.at(backup.version), app, version, is_deployed);
-  if (!names.ok()) return (void)note(command, names.error().message);
+  app::VolumeNames names;
+  if (app != backup.app) {
+    const app::Composition& source = leader_.versions.at(backup.version);
+    const auto apart =
+        app::check_copy(app::storage_uses(backup.app, source), app::storage_uses(app, version), is_deployed);
+    if (!apart.ok()) return (void)note(command, apart.error().message);
+    names = app::names_in_copy(backup.app, source, app, version);
+  }
   const app::RestoreTarget present{app, app::users_in(version, app, target.scales),
-                                   node::volume_reports(leader_.view()), *names};
+                                   node::volume_reports(leader_.view()), names};
   const auto copies = app::match_copies(backup, present, policy_.restore_by_copy);
   if (!copies.ok()) return (void)note(command, copies.error().message);
   DataRequest request{.kind = DataJobKind::kRestore,

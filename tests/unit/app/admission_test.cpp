@@ -20,14 +20,16 @@ struct Known {
   Scales scales = {{"web", 2}};
   AppsReport old_report{"2026-01-01T00:00:00Z", {}, {}};
   AppsReport report = old_report;
+  std::vector<SharedUse> shared;
 
   Known() {
     AppReport& blog = report.applications.emplace_back();
     blog.name = "blog";
     blog.state = AppState::kRunning;
     blog.services.emplace_back().ports = {"8080 -> 80/tcp"};
-    report.data.emplace().volumes = {
-        {.name = "db", .app = "blog", .instance = "i-1", .is_used = true, .services = {"web"}}};
+    const VolumeReport copy{.name = "db", .app = "blog", .instance = "i-1", .is_used = true, .services = {"web"}};
+    shared = shared_uses(storage_uses("shop", version("volumes: ['db:/db']", "volumes: {db: {name: db}}")),
+                         reported_uses({copy}));
   }
 };
 
@@ -43,7 +45,7 @@ TEST(Admission, EachRuleNeedsItsFact) {
       {version("ports: [{published: 8080, target: 80}]"), {.report = &known.report}, "8080/tcp"},
       {version(label), {.host_owners = {{"a.example.org", "blog"}}}, "a.example.org"},
       {version(label), {.https = &known.https}, "a.example.org"},
-      {version("volumes: ['db:/db']", "volumes: {db: {name: db}}"), {.report = &known.report}, "share db"},
+      {version("volumes: ['db:/db']", "volumes: {db: {name: db}}"), {.shared = known.shared}, "share db"},
       {version("deploy: {mode: global}"), {.running = {version("tty: true")}}, "can't be changed"},
       {version("tty: true"), {.architectures = {{"web", {"arm64"}}}, .nodes = {{.architecture = "x86_64"}}}, "image"}};
   for (const auto& [composition, facts, words] : cases) {
@@ -53,6 +55,13 @@ TEST(Admission, EachRuleNeedsItsFact) {
     ASSERT_FALSE(admitted.ok());
     EXPECT_THAT(admitted.error().summary, testing::HasSubstr(words));
   }
+}
+
+TEST(Admission, AConfinedApplicationMayColocateItsReplicas) {
+  const Known known;
+  EXPECT_TRUE(
+      admit("shop", version("deploy: {labels: {terrace.colocate: 'true'}}"), {.applications = &known.applications})
+          .ok());
 }
 
 TEST(Admission, AnotherApplicationTakesOnlyItsOwnPort) {

@@ -540,6 +540,39 @@ TEST(DataJobs, OnlyAGlobalServiceTiesAVolume) {
   }
 }
 
+Json folder_volume(const std::string& name, const std::string& folder) {
+  const Json options{{"type", "none"}, {"o", "bind"}, {"device", folder}};
+  return {{"Type", "volume"}, {"Source", name}, {"VolumeOptions", {{"DriverConfig", {{"Options", options}}}}}};
+}
+
+TEST(DataJobs, AnotherNameOfItsFilesTiesAVolume) {
+  const auto bind = [](const char* folder, bool is_read_only) {
+    return Json{{"Type", "bind"}, {"Source", folder}, {"ReadOnly", is_read_only}};
+  };
+  const Json in_folder = folder_volume("shop_data", "/srv/shop"), plain{{"Type", "volume"}, {"Source", "shop_data"}};
+  const std::vector<std::tuple<Json, Json, bool>> cases = {
+      {in_folder, folder_volume("other", "/srv/shop/"), true},
+      {in_folder, folder_volume("other", "/srv/shop/uploads"), true},
+      {in_folder, folder_volume("other", "/srv/shop-staging"), false},
+      {in_folder, bind("/srv/shop", true), true},
+      {in_folder, bind("/srv", false), true},
+      {in_folder, bind("/", true), false},
+      {plain, bind("/var/lib/docker/volumes/shop_data/_data", false), true},
+      {plain, bind("/", false), false}};
+  const auto task_with = [](const Json& mount) {
+    return parse_task_spec({{"ContainerSpec", {{"Mounts", Json::array({mount})}}}});
+  };
+  for (const auto& [own, other, is_tied] : cases) {
+    for (const char* app : {"shop", "staging"}) {
+      DataWorld world(1);
+      world.docker.services.at(0).task = task_with(own);
+      world.docker.services.push_back({.app = app, .name = "other"});
+      world.docker.services.back().task = task_with(other);
+      EXPECT_EQ(world.view().is_tied(world.copy()), is_tied) << own << other;
+    }
+  }
+}
+
 // Returns the job after no node has accepted tasks for `outage` seconds.
 DataJob run_without_nodes(DataWorld& world, DataRequest request, int64_t outage) {
   const std::vector<SwarmNode> nodes = world.docker.nodes;

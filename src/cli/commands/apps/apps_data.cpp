@@ -142,9 +142,10 @@ int list_volumes_command(Context& context, const Arguments& arguments) {
 int delete_volume_command(Context& context, const Arguments& arguments) {
   cluster::Consent consent;
   std::vector<std::string> nodes;
-  Flags flags("apps volumes delete [options] VOLUME",
-              "Deletes the files of a volume that no service uses. For a volume that was lost with its node, lets its "
-              "tasks start with an empty one. Backups stay.");
+  Flags flags(
+      "apps volumes delete [options] VOLUME",
+      "Deletes the files of a volume that no service uses. For a volume that was lost with its node, lets its "
+      "tasks start with an empty one. Backups stay, and so does the folder that a volume with \"o: bind\" names.");
   AppsCommand command(context, flags);
   flags.list("node", &nodes, "INSTANCE",
              "Delete only this node's copy. If the volume is split, its services then get the other copy.");

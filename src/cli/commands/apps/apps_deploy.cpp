@@ -24,7 +24,8 @@ struct FolderFlags {
 
   void add_to(Flags& flags) {
     flags.text("name", &options.name, "NAME",
-               "The application's name. Defaults to the project's name, or else the folder's.");
+               "The application's name. Defaults to the project's name, or else the folder's. If those may mean "
+               "another project's application, a deploy stops.");
     flags.list("f", &options.files, "COMPOSE_FILE", "Read this Compose file, and no override file. Can be repeated.");
     flags.advise_on_surplus("To read several Compose files, write -f before each.");
     flags.list("env-file", &options.env_files, "ENV_FILE",
@@ -249,6 +250,8 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   if (auto code = command.parse(arguments)) return *code;
   return run_query(context, command.json, [&](cluster::Directory& directory) -> Result<int> {
     SystemProcesses processes(context.network);
+    folder_flags.options.chdir = context.chdir;
+    folder_flags.options.arguments = arguments;
     const cluster::AppFolder folder = TRY(cluster::checked(folder_flags.open(directory, processes, command.rest)));
     options.building.platforms = TRY(parse_platforms(platforms));
     if (!options.is_dry_run) options.commit = commit_of(context, FolderFlags::path_in(command.rest));

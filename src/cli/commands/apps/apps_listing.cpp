@@ -1,4 +1,6 @@
 // Lists an application in the midst of its deploy.
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include "cli/commands/apps/apps_commands.h"
@@ -17,7 +19,10 @@ Status<> write_values(FileSystem& files, const std::string& planned, const std::
   if (values.empty()) return {};
   for (const auto& [name, expression] : values) text = cluster::with_value(text, name, expression);
   const FileInfo info = TRY(cluster::on_disk("Cannot read cluster.tfvars", files.info(cluster::kValuesFile)));
-  return cluster::on_disk("Cannot write cluster.tfvars", files.write_atomic(cluster::kValuesFile, text, info.mode));
+  std::error_code error;
+  const std::string target = std::filesystem::canonical(cluster::kValuesFile, error);  // a link stays one
+  return cluster::on_disk("Cannot write cluster.tfvars",
+                          files.write_atomic(error ? cluster::kValuesFile : target, text, info.mode));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "cli/views/table.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
+#include "compose/secret_references.h"
 
 namespace terrace::cli {
 
@@ -28,6 +29,9 @@ Result<std::string> read_value(Context& context, const std::string& prompt) {
         "Parameter Store keeps only UTF-8 text. Encode it, for example with base64, and decode it in the "
         "container.");
   if (value.empty()) return cluster::refuse("No value was given", "Type it, or send it to standard input.");
+  if (compose::is_reference(value))
+    return cluster::refuse("The value is a secret:// reference",
+                           "That text would become the password. Nothing was changed. Give the value itself.");
   if (value.size() <= cluster::kMaxSecretBytes) return value;
   return cluster::refuse("The value is too long",
                          fmt::format("The limit is {} bytes, and it has {}.", cluster::kMaxSecretBytes, value.size()));
@@ -63,6 +67,7 @@ int set_secret_command(Context& context, const Arguments& arguments) {
   return command.run(true, [&](Apps& apps) -> Result<int> {
     TRY(cluster::check_unmanaged(apps, app, key));
     const std::string value = TRY(read_value(context, fmt::format("Value of {}: ", key)));
+    if (compose::has_reference(value)) apps.reporter.caution(compose::unfilled_reference_warning("The value"));
     if (const auto request = TRY(cluster::set_secret(apps, app, key, value))) return command.await(apps, *request);
     if (command.json) context.print_json({{"name", app}, {"state", "stored"}});
     apps.reporter.say(fmt::format("{} of {} is set.", key, app));

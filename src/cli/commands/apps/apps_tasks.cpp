@@ -10,6 +10,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/nodes.h"
 #include "cluster/apps/run.h"
+#include "compose/secret_references.h"
 
 namespace terrace::cli {
 
@@ -64,6 +65,9 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   flags.boolean("detach", &command.detach, "Don't wait for the result.");
   flags.boolean("json", &command.json, "Print the result as JSON, instead of the output.");
   if (auto code = command.parse(arguments)) return *code;
+  if (std::ranges::any_of(command.rest, compose::is_reference))
+    return context.fail("A command can't have a secret:// reference",
+                        "Only a service's variables are filled in. Let the command read one, or /run/secrets/KEY.");
   const Arguments words(command.rest.begin() + 2, command.rest.end());
   const std::string line = joined(words, " ");
   if (line.size() > kMaxCommandBytes || to_utf8(line) != line)

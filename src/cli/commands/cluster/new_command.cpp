@@ -14,6 +14,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/aws_access.h"
 #include "cluster/directory/new_cluster.h"
+#include "cluster/directory/secret_files.h"
 #include "cluster/directory/wanted_stacks.h"
 #include "cluster/edits/prices.h"
 
@@ -175,6 +176,8 @@ int new_command(Context& context, const Arguments& arguments) {
     context.print(
         fmt::format("The region {} is unknown to this version of terrace.{} Check region in cluster.tfvars.\n\n",
                     region, aws::region_suggestion(region)));
+  for (const std::string& sentence : cluster::keep_out_of_builds(context.files, directory))
+    context.print(sentence + "\n\n");
   warn_of_neighbours(context, directory, cluster);
   for (const std::string& remark : site.remarks()) context.print(remark + "\n\n");
   context.print(costs_in(context, directory) + next_steps(directory, is_site));

@@ -3,8 +3,30 @@
 #include <algorithm>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/storage.h"
 
 namespace terrace::node {
+
+namespace {
+
+// The node does not matter, because a folder may be a mount that all nodes have.
+bool has_other_name(const VolumeCopy& copy, const std::vector<Service>& services) {
+  Storage files{Storage::kVolume, copy.name};
+  for (const Service& service : services) {
+    if (service.app != copy.app) continue;
+    const auto own = std::ranges::find(service.task.mounts, copy.name, &Mount::source);
+    if (own != service.task.mounts.end()) files = storage_of(*own);
+  }
+  const auto has_them = [&](const Mount& mount) {
+    if (mount.type == Mount::kOther || (files.kind == Storage::kVolume && mount.folder.empty())) return false;
+    return mount.source != copy.name && reaches(files, storage_of(mount), !mount.is_read_only);
+  };
+  return std::ranges::any_of(services, [&](const Service& service) {
+    return std::ranges::any_of(service.task.mounts, has_them) && !service.labels.contains(kRunLabel);
+  });
+}
+
+}  // namespace
 
 bool DataView::has_database(const std::string& app) const {
   const ListedApp* listed = stacks.find(app);
@@ -68,6 +90,7 @@ std::set<std::string> DataView::lost_volumes(const std::string& app) const {
 }
 
 bool DataView::is_tied(const VolumeCopy& copy) const {
+  if (is_named_volume(copy.name) && has_other_name(copy, docker.services)) return true;
   return std::ranges::any_of(docker.services, [&](const Service& service) {
     if (!service.task.volumes.contains(copy.name) || service.labels.contains(kRunLabel)) return false;
     if (service.app == copy.app) return service.mode == ServiceMode::kGlobal;

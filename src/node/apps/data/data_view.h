@@ -29,7 +29,8 @@ struct DataView : VolumeView {
   NodeVolumes saved_volumes(const std::string& app) const;
   // Returns the volumes that the application's services wait for.
   std::set<std::string> lost_volumes(const std::string& app) const;
-  // Returns whether something may write to the copy that a job can't stop: another application or a global service.
+  // Returns whether a job must leave the copy's files alone: another application or a global service uses them, or any
+  // service does so by another name.
   bool is_tied(const VolumeCopy& copy) const;
   // Divides an application's named volumes on an instance into the sets that must stay together.
   std::vector<std::set<std::string>> groups_on(const std::string& app, const std::string& instance) const;

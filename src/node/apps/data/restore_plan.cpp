@@ -115,7 +115,8 @@ class RestorePlacement {
       if (!is_as_asked || !volumes_of(users_).contains(copy.name))
         return Failure{"the volume " + copy.name + " has changed since the request. Run the same command again"};
       if (present == nullptr) continue;
-      if (view_.is_tied(*present)) return Failure{"another application or a global service uses " + copy.name};
+      if (view_.is_tied(*present))
+        return Failure{"another application, a global service or another mount uses the files of " + copy.name};
       if (present->is_lost() && !present->is_missing) continue;
       const std::string instance = present->instance;
       TRY(require_ready(view_, instance, {copy.name}));

@@ -1,0 +1,28 @@
+// Asks the cluster which data its applications use, by their real identity.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/volumes/sharing.h"
+#include "cluster/apps/apps.h"
+
+namespace terrace::cluster {
+
+struct NextVersion {
+  const std::string& app;
+  const app::Composition& composition;
+  const app::Composition* running = nullptr;
+  std::map<std::string, std::string> secrets = {};  // the values that come with it, by key
+};
+
+// Returns the data of other applications that a version would begin to use. An external volume is shared on purpose.
+Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsReport& report, const NextVersion& next);
+
+// Returns a volume as the newest stored version of the application that mounts it has it, or nullopt if none does.
+Result<std::optional<app::StorageUse>> find_stored_volume(const Apps& apps, const std::string& app,
+                                                          const std::string& volume);
+
+}  // namespace terrace::cluster

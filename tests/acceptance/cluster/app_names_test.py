@@ -1,0 +1,156 @@
+"""Which application a deploy changes, with real folders and remotes. cluster/AppChoice has 5,000 sequences without
+them. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
+
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import random
+import re
+import shlex
+import subprocess
+import tempfile
+import unittest
+from typing import Any
+
+import cluster
+import mock_buildx
+import world
+from reports import BUCKET
+
+WANTED = "etcd/apps/wanted/"
+
+
+@dataclasses.dataclass(frozen=True)
+class Project:
+    path: pathlib.Path
+    remote: str = ""
+    stated: str = ""
+    way: str = "file"  # in which it states its name
+
+    def write(self, **web: object) -> list[str]:
+        """Returns the arguments of its deploy."""
+        self.path.mkdir(parents=True, exist_ok=True)
+        if self.remote and not (self.path / ".git").exists():
+            subprocess.run(["git", "init", "-q", "--template=", self.path], check=True)
+            subprocess.run(["git", "-C", self.path, "remote", "add", "origin", self.remote], check=True)
+        compose = {"services": {"web": {"image": "shop:1", "environment": {"FROM": repr(self)}} | web}}
+        name, variable = {"name": self.stated}, f"COMPOSE_PROJECT_NAME={self.stated}"
+        way = self.way if self.stated else ""
+        (self.path / "compose.yaml").write_text(json.dumps(compose | (name if way == "file" else {})))
+        (self.path / ".env").write_text(variable if way == ".env" else "")
+        (self.path / "more.yaml").write_text(json.dumps(name))
+        (self.path / "more.env").write_text(variable)
+        words = {"-f": ["-f=compose.yaml", "-f=more.yaml"], "-env-file": ["-env-file=more.env"]}
+        return [*words.get(way, []), str(self.path)]
+
+    def is_same_as(self, other: "Project", app: str) -> bool:
+        is_same_source = self.remote == other.remote if self.remote and other.remote else self.path == other.path
+        return is_same_source and (self.stated or app) == (other.stated or app)
+
+
+class Names(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls) -> None:
+        moto = cls.enterClassContext(contextlib.closing(world.Moto()))
+        made = cluster.Cluster(moto.endpoint, "applications = { wiki = {} }\n", (*cluster.FIVE, "applications"))
+        cls.terrace = cls.enterClassContext(contextlib.closing(made)).terrace
+        cls.terrace("up", "-auto-approve", "applications")
+        cls.s3 = world.session(moto.endpoint)("s3")
+
+    def setUp(self) -> None:
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="names-")))
+        self.terrace.environment |= mock_buildx.install(self.home)
+        for name in self.requests():
+            self.s3.delete_object(Bucket=BUCKET, Key=f"{WANTED}{name}.json")
+
+    def requests(self) -> dict[str, Any]:
+        keys = [each["Key"] for each in self.s3.list_objects_v2(Bucket=BUCKET, Prefix=WANTED).get("Contents", [])]
+        return {pathlib.Path(key).stem: json.load(self.s3.get_object(Bucket=BUCKET, Key=key)["Body"]) for key in keys}
+
+    def deploy(self, *words: str) -> str:
+        """Returns the application that has changed. After a stop, `answers` has the commands that it has printed."""
+        before = self.requests()
+        self.said = self.terrace("apps", "deploy", "-detach", "-platform=linux/amd64", *words, expect=None)
+        changed = [name for name, request in self.requests().items() if request != before.get(name)]
+        self.answers = [shlex.split(each) for each in re.findall(r"(?m)^\W*terrace apps deploy (.*)", self.said)]
+        self.assertEqual((len(changed), len(self.answers)), (1, 0) if changed else (0, 2), self.said)
+        for name in changed:
+            verb = "replaces" if name in before else "creates"
+            self.assertRegex(self.said.splitlines()[0], rf"{verb} .* {name}\b")
+        return "".join(changed)
+
+    def store_as(self, release: str, name: str) -> None:
+        request = self.requests()[name]
+        request.pop("project") if release == "0.2.0" else request["project"].pop("folders")
+        self.s3.put_object(Bucket=BUCKET, Key=f"{WANTED}{name}.json", Body=json.dumps(request))
+
+    def play(self, seed: int) -> None:
+        dice, owners = random.Random(seed), {}
+        remotes = "", "git@example.com:acme/shop.git", "git@example.com:acme/shop.git", "https://example.com/acme/blog"
+        folders = ["shop", "shop", "staging", "wiki"]
+        places = [(self.home / str(each) / dice.choice(folders), dice.choice(remotes)) for each in range(3)]
+        for _ in range(7):
+            stated, way = dice.choice(["", "shop", "shop", "staging"]), dice.choice(["file", ".env", "-f", "-env-file"])
+            project = Project(*dice.choice(places), stated, way)
+            words, had = project.write(), self.requests()
+            name = self.deploy(*words)
+            if name in had:
+                is_folders = project.path.name == name and project.stated in ("", name)
+                self.assertTrue(project.is_same_as(owners[name], name) if name in owners else is_folders, self.said)
+            if not name:
+                name = self.deploy(*dice.choice(self.answers))
+                self.assertEqual(self.deploy(*words), name if name in (stated, project.path.name) else "")
+            owners[name] = project
+            release = dice.choice(["0.2.0", "0.3.0", "", ""])
+            if release:
+                self.store_as(release, name)
+            if release == "0.2.0":
+                del owners[name]
+
+    def test_no_sequence_changes_another_projects_application(self) -> None:
+        first, last = map(int, os.environ.get("TERRACE_LIVES", "1-5").split("-"))
+        for seed in range(first, last + 1):
+            with self.subTest(seed=seed):
+                self.setUp()
+                self.play(seed)
+
+    def test_without_a_remote_another_path_passes_only_with_equal_files(self) -> None:
+        bakery, dentist = (Project(self.home / each / "wiki") for each in ("bakery", "dentist"))
+        for web, is_equal in ({"build": ".", "image": None}, False), ({}, True):
+            for each in bakery, dentist:
+                each.write(environment={}, **web)
+                (each.path / "Dockerfile").write_text("FROM scratch")
+            self.assertEqual(self.deploy(str(bakery.path)), "wiki")
+            self.assertEqual(self.deploy(str(dentist.path)), "wiki" if is_equal else "")
+        self.assertEqual(self.deploy("-auto-approve", *dentist.write()), "")
+        self.assertIn("terrace -chdir=. apps", self.terrace("-chdir=.", "apps", "deploy", *dentist.write(), expect=1))
+        self.assertEqual(self.deploy(*self.answers[1]), "dentist-wiki")
+
+    def test_a_remote_counts_with_its_host_and_without_its_protocol_and_user(self) -> None:
+        for number, (remote, name) in enumerate(
+            [
+                ("git@example.com:team/acme/shop.git", "shop"),
+                ("https://ci:token@example.com/team/Acme/shop/", "shop"),
+                ("ssh://git@ssh.example.com:443/team/acme/shop", "shop"),
+                ("git@example.com:other/acme/shop.git", ""),
+                ("git@example.org:team/acme/shop.git", ""),
+            ]
+        ):
+            self.assertEqual(self.deploy(*Project(self.home / str(number) / "shop", remote).write()), name, remote)
+            self.assertNotIn("token", json.dumps(self.requests()))
+        for remotes in ("git@example.com:a.git", "https://example.com/a"), ("codecommit::us-west-2://a",) * 2:
+            self.setUp()
+            for number, remote in enumerate(remotes):
+                self.assertEqual(self.deploy(*Project(self.home / str(number) / "a", remote).write()), "a", remote)
+
+    def test_a_listed_folder_that_states_another_name_stops_once(self) -> None:
+        words = Project(self.home / "wiki", stated="mediawiki").write()
+        self.assertEqual(self.deploy(*words), "")
+        self.assertEqual([each[0] for each in self.answers], ["-name=wiki", "-name=mediawiki"])
+        self.assertEqual([self.deploy(*self.answers[0]), self.deploy(*words)], ["wiki", "wiki"])
+
+
+if __name__ == "__main__":
+    unittest.main()

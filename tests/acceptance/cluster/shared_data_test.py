@@ -1,0 +1,134 @@
+"""What a copy, a second deploy and a deleted volume have in common with another application. The test stands in for the
+swarm's leader. app/Storage has the spellings of each kind of data, and lab/ComingBack a real folder."""
+
+import base64
+import contextlib
+import hashlib
+import itertools
+import json
+import pathlib
+import subprocess
+import tempfile
+import unittest
+from typing import Any
+
+import cluster
+import reports
+import world
+
+BACKUPS = f"{world.ACCOUNT}-harbor-backups"
+URL = "postgres://shop:production@db.example.com/shop"
+FOLDER = {"driver_opts": {"type": "none", "o": "bind", "device": "/srv/shop"}}
+EXPORT = {"driver_opts": {"type": "nfs", "o": "addr=files.example.com", "device": ":/shop"}}
+
+
+def project(volume: dict[str, Any], secrets: tuple[str, ...] = (), **web: object) -> dict[str, Any]:
+    service = {"image": "shop:1", "volumes": ["data:/data", "files:/files"], "secrets": list(secrets)} | web
+    parts = {"volumes": {"data": {}, "files": volume}, "secrets": {key: {"external": True} for key in secrets}}
+    return {"services": {"web": service}} | parts
+
+
+class SharedData(unittest.TestCase, reports.Reports):
+    @classmethod
+    def setUpClass(cls) -> None:
+        moto = cls.enterClassContext(contextlib.closing(world.Moto()))
+        made = cluster.Cluster(moto.endpoint, stacks=(*cluster.FIVE, "backups"))
+        cls.terrace = cls.enterClassContext(contextlib.closing(made)).terrace
+        cls.terrace("up", "-auto-approve", "backups")
+        cls.s3, cls.ssm = map(world.session(moto.endpoint), ("s3", "ssm"))
+        cls.ssm.put_parameter(Name="/harbor/backups/passwords/shop/key", Type="SecureString", Value="password")
+        cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="shared-")))
+
+    def keys(self, prefix: str) -> list[str]:
+        listed = self.s3.list_objects_v2(Bucket=reports.BUCKET, Prefix=f"etcd/apps/{prefix}")
+        return [each["Key"] for each in listed.get("Contents", [])]
+
+    def secrets(self) -> dict[str, str]:
+        found = self.ssm.get_parameters_by_path(Path="/harbor/apps/secrets/staging", WithDecryption=True)
+        return {each["Name"].rpartition("/")[2]: each["Value"] for each in found["Parameters"]}
+
+    def run_shop(self, compose: dict[str, Any], secrets: dict[str, str], features: str = "", **backup: object) -> None:
+        """Lets shop run the file, with one backup. There is no other application."""
+        for key in self.keys(""):
+            self.s3.delete_object(Bucket=reports.BUCKET, Key=key)
+        for key in self.secrets():
+            self.ssm.delete_parameter(Name=f"/harbor/apps/secrets/staging/{key}")
+        version = {"files": {"compose.yaml": base64.b64encode(json.dumps(compose).encode()).decode()}}
+        self.put("apps/versions/shop/v1", version)
+        self.put("apps/wanted/shop", {"request": "r1", "version": "v1"})
+        encrypt = ["openssl", "enc", "-aes-256-cbc", "-pbkdf2", "-pass", "pass:password"]
+        sealed = subprocess.check_output(encrypt, input=json.dumps({"version": version, "secrets": secrets}).encode())
+        part = {"instance": "i-1", "snapshot": "aaaabbbb", "volumes": ["shop_data"]}
+        record = {"id": "1", "app": "shop", "time": "2027-01-01T00:00:00Z", "key": "key", "parts": [part]} | backup
+        record["application_sha256"] = hashlib.sha256(sealed).hexdigest()
+        for key, body in ("applications/shop/1.enc", sealed), ("backups/shop/1.json", json.dumps(record)):
+            self.s3.put_object(Bucket=BACKUPS, Key=key, Body=body)
+        report = json.loads((world.ROOT / "tests/fixtures/records/etcd-apps-status.json").read_text())
+        copy = {"app": "shop", "instance": "i-1", "id": "a", "supported": True}
+        volumes = [copy | {"name": name} for name in ("shop_data", "shop_files")]
+        report |= {"time": reports.ago(0), "features": ["volume_copies", *features.split()]}
+        self.put("apps/status", report | {"data": {"backups": True, "volumes": volumes, "jobs": []}})
+
+    def request(self, *words: str, expect: int = 0) -> str:
+        said = self.terrace("apps", *words, "-auto-approve", "-detach", expect=expect)
+        self.assertEqual(len(self.keys("jobs/") + self.keys("wanted/staging")), 1 - expect, said)
+        self.assertNotIn("production", said)
+        return " ".join(said.split())
+
+    def test_a_managed_secret_goes_to_no_other_application(self) -> None:
+        backups = {"database": {"snapshot": "ccccdddd"}}, {"missing": ["the database"]}
+        for backup, scope in itertools.product(backups, ([], ["-volume=shop_data"])):
+            with self.subTest(backup=backup, scope=scope):
+                self.run_shop(project({}, ("database_url",)), {"database_url": "production"}, **backup)
+                self.request("restore", "-into=staging", *scope, "shop", "1", expect=1)
+                self.assertEqual(self.secrets(), {})
+        self.ssm.put_parameter(Name="/harbor/apps/secrets/staging/database_url", Type="SecureString", Value="own")
+        self.request("restore", "-into=staging", "-volume=shop_data", "shop", "1")
+        self.assertEqual(self.secrets(), {"database_url": "own"})
+
+    def test_a_copy_is_refused_for_each_kind_of_shared_data(self) -> None:
+        for compose, named in [
+            (project(FOLDER), "/srv/shop"),
+            (project(EXPORT), "files.example.com"),
+            (project({"name": "uploads"}), "uploads"),
+            (project({}, environment={"REPORTS": URL}), "REPORTS"),
+            (project({}, ("legacy",)), "secret set staging legacy"),
+        ]:
+            with self.subTest(named):
+                self.run_shop(compose, {"legacy": URL})
+                self.assertIn(named, self.request("restore", "-into=staging", "shop", expect=1))
+                self.assertEqual(self.secrets(), {})
+
+    def test_a_copy_names_the_secrets_that_it_gets(self) -> None:
+        self.run_shop(project({}, ("mail_token", "legacy")), {"mail_token": "token", "legacy": URL})
+        self.ssm.put_parameter(Name="/harbor/apps/secrets/staging/legacy", Type="SecureString", Value="own")
+        self.assertIn("mail_token", self.terrace("apps", "restore", "-into=staging", "shop", expect=1))
+        self.assertIn("mail_token", self.request("restore", "-into=staging", "shop"))
+        self.assertEqual(self.secrets(), {"mail_token": "token", "legacy": "own"})
+
+    def test_a_second_deploy_of_one_project(self) -> None:
+        for compose, code in [
+            (project(FOLDER), 1),
+            (project(EXPORT), 1),
+            (project({}, volumes=["/srv/shop:/files"]), 1),
+            (project({}, environment={"REPORTS": URL}), 0),
+        ]:
+            with self.subTest(compose):
+                self.run_shop(compose, {})
+                (self.folder / "compose.yaml").write_text(json.dumps(compose))
+                self.assertIn("would share", self.request("deploy", "-name=staging", str(self.folder), expect=code))
+                other = compose | {"services": {"reports": compose["services"]["web"]}}
+                (self.folder / "compose.yaml").write_text(json.dumps(other))
+                self.assertEqual("would share" in self.request("deploy", "-name=staging", str(self.folder)), code == 1)
+
+    def test_an_older_leader_deletes_no_name_of_a_folder(self) -> None:
+        delete = "volumes", "delete", "-allow-data-loss"
+        self.run_shop(project(FOLDER), {})
+        self.request(*delete, "shop_files", expect=1)
+        self.request(*delete, "shop_data")
+        self.run_shop(project(FOLDER), {}, "folder_volumes")
+        self.assertIn("/srv/shop", self.request(*delete, "shop_files"))
+
+
+if __name__ == "__main__":
+    unittest.main()
