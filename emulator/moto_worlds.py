@@ -14,6 +14,8 @@ import threading
 import time
 import urllib.parse
 
+from . import loading  # noqa: F401 (it must come before moto)
+
 from moto import backends
 from moto.autoscaling.models import FakeAutoScalingGroup
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
@@ -166,7 +168,8 @@ def main():
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
     tuning.find_instances_without_copies()
-    tuning.cache_attribute_names()
+    tuning.pick_attributes_directly()
+    tuning.draw_request_ids_at_once()
     tuning.cache_xml()
     keep_policies()
     moto_more.add_placement_groups()

@@ -1,4 +1,4 @@
-"""Makes moto cheaper to run and to fork. No response changes."""
+"""Makes moto cheaper to run and to fork. No response changes, but for its random ID."""
 
 import functools
 import gc
@@ -11,6 +11,7 @@ from moto.core import errors, responses, serialize, utils
 from moto.ec2.models.core import TaggedEC2Resource
 from moto.ec2.models.instances import InstanceBackend
 from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
+from moto.moto_api._internal import mock_random
 from moto.moto_server import werkzeug_app
 from moto.s3.models import FakeKey
 from werkzeug.test import Client
@@ -58,6 +59,7 @@ def cache_lookups() -> None:
     responses.method_names_from_class = functools.cache(responses.method_names_from_class)
     factory = errors.ErrorLookupFactory()
     errors.ErrorLookupFactory = lambda: factory
+    utils.create_loader = functools.cache(utils.create_loader)
     services = {name.replace("-", ""): name for name in utils.Session().get_available_services()}
     utils.service_name_from_moto_package_name = lambda package: services.get(package, package)
     dispatcher = werkzeug_app.DomainDispatcherApplication
@@ -95,19 +97,41 @@ def find_instances_without_copies() -> None:
         return original(backend, instance_id)
 
 
-def cache_attribute_names() -> None:
-    """For each member of each object in a response, moto derives the names that its attribute may have."""
+def pick_attributes_directly() -> None:
+    """For each member of each object in a response, moto derives the names that its attribute may have, and compares
+    its path with that of each transformer."""
+    original = serialize.ResponseSerializer.get_value
     known: dict[tuple[Any, ...], tuple[str, ...]] = {}
 
-    @around(serialize.XFormedAttributePicker, "get_possible_keys")
-    def get_possible_keys(original: Any, picker: Any, context: Any) -> tuple[str, ...]:
-        structure = getattr(context.shape, "parent", None)
-        if structure is None:
-            return tuple(original(picker, context))
-        member = type(context.obj), context.service_model, structure.name, context.key
-        if member not in known:
-            known[member] = tuple(dict.fromkeys(original(picker, context)))
-        return known[member]
+    def get_value(serializer: Any, owner: Any, key: str, shape: Any) -> Any:
+        picker = serializer._value_picker
+        if not isinstance(picker, serialize.XFormedAttributePicker) or not hasattr(shape, "parent"):
+            return original(serializer, owner, key, shape)
+        member = type(owner), serializer.service_model, shape.parent.name, key
+        if (names := known.get(member)) is None:
+            context = serialize.AttributePickerContext(owner, key, shape)
+            names = known[member] = tuple(dict.fromkeys(picker.get_possible_keys(context)))
+        for name in names:
+            if (value := utils.get_value(owner, name)) is not utils.MISSING:
+                break
+        else:
+            value = None
+        path, transformers = f"{'.'.join(serializer.path)}.{key}", picker.response_transformers
+        if path.endswith(tuple(transformers)):
+            return next(transform for end, transform in transformers.items() if path.endswith(end))(value)
+        return value
+
+    serialize.ResponseSerializer.get_value = get_value
+
+
+def draw_request_ids_at_once() -> None:
+    """moto draws each of an ID's 52 characters by itself."""
+
+    def request_id(headers: dict[str, str]) -> str:
+        headers["x-amzn-requestid"] = mock_random.randbytes(26).hex()
+        return headers["x-amzn-requestid"]
+
+    responses.gen_amzn_requestid_long = request_id
 
 
 def cache_xml() -> None:
@@ -161,3 +185,4 @@ def freeze_objects() -> None:
     """Hides all existing objects from the garbage collector. Scanning them would copy every page of a fork."""
     gc.freeze()
     gc.set_threshold(20_000)
+    gc.enable()  # loading.py
