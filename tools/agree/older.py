@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import json
 import pathlib
@@ -15,7 +16,8 @@ import referee
 import states
 from programs import Program, emulated_aws
 
-# Version 4 does not read AWS_ENDPOINT_URL.
+import state_server  # type: ignore[import-not-found]  # programs has put the harness on the path
+
 SERVICES = (
     "acm autoscaling cloudtrail cloudwatch dynamodb ec2 ecr efs elb elbv2 events iam kms logs rds route53 s3 s3control "
     "secretsmanager sns sqs ssm sts"
@@ -23,7 +25,10 @@ SERVICES = (
 TOO_NEW = ("Unsupported argument", "Unsupported block type", "Value for unconfigurable attribute")
 
 
-def write_provider(folder: pathlib.Path, endpoint: str) -> None:
+def write_provider(folder: pathlib.Path, endpoint: str, version: str) -> None:
+    """Version 4 does not read AWS_ENDPOINT_URL. Others get no block of endpoints, which takes them seconds to read."""
+    if not version.startswith("4."):
+        return
     endpoints = dict.fromkeys(SERVICES.split(), endpoint)
     (folder / "endpoints_override.tf.json").write_text(json.dumps({"provider": {"aws": {"endpoints": [endpoints]}}}))
 
@@ -59,27 +64,41 @@ def fit_to_version(terraform: Program, folder: pathlib.Path) -> None:
                 shutil.rmtree(path.parent)
 
 
+def apply(terraform: Program, root: states.Root) -> list[states.Difference]:
+    """Applies through the backend "http", because Terraform writes a local state anew after each object."""
+    with contextlib.closing(state_server.StateServer()) as server:
+        settings = {"address": server.url, "username": "ada", "password": state_server.PASSWORD}
+        backend = root.folder / "backend.tf.json"
+        backend.write_text(json.dumps({"terraform": {"backend": {"http": settings}}}))
+        remote = dataclasses.replace(terraform, name=f"{terraform.name}-http")  # with a data folder of its own
+        remote.text(root.folder, "init")
+        errors = root.apply(remote)
+        backend.unlink()
+        (root.folder / "terraform.tfstate").write_bytes(server.state)
+    return errors
+
+
 def differences(
     programs: list[Program], folder: pathlib.Path, kinds: list[str], version: str
 ) -> Iterator[states.Difference]:
     """terrace plans without a version constraint, then with one, and then also without a refresh."""
     with emulated_aws(programs) as (terrace, terraform):
         objects.write_modules(folder, [step for kind in kinds for step in states.steps_for("apply", kind)])
-        write_provider(folder, terraform.endpoint)
+        write_provider(folder, terraform.endpoint, version)
         fit_to_version(terraform, folder)
         root = states.Root(folder)
-        if failed := {each.address.split(".")[1] for each in root.apply(terraform)}:
+        if failed := {each.address.split(".")[1] for each in apply(terraform, root)}:
             print(f"Not compared, because {terraform.name} cannot apply them: {', '.join(sorted(failed))}", flush=True)
-        own = {(each.address, each.attribute) for each in root.plan(terraform, terraform) if each.kind == "plan"}
         found = list(root.plan(terraform, terrace))
         pin = {"terraform": {"required_providers": {"aws": {"version": version}}}}
         (folder / "version.tf.json").write_text(json.dumps(pin))
         found += [*root.plan(terraform, terrace), *root.plan(terraform, terrace, "-refresh=false")]
-        yield from (
-            each
-            for each in found
-            if each.kind != "stored" and (each.address, each.attribute) not in own and not each.known_reason()
-        )
+        found = [each for each in found if each.kind != "stored" and not each.known_reason()]
+        # The provider itself plans some changes on the emulator.
+        modules = {".".join(each.address.split(".")[:2]) for each in found if each.address.startswith("module.")}
+        plan = root.plan(terraform, terraform, *(f"-target={each}" for each in modules)) if modules else ()
+        own = {(each.address, each.attribute) for each in plan if each.kind == "plan"}
+        yield from (each for each in found if (each.address, each.attribute) not in own)
 
 
 def compare(programs: list[Program], work: pathlib.Path, kinds: list[str]) -> list[tuple[int, str]]:

@@ -41,7 +41,7 @@ class OlderProviders(unittest.TestCase):
             with programs.emulated_aws(self.programs) as (terrace, terraform):
                 folder = self.work / version
                 programs.prepare(folder)
-                older.write_provider(folder, terrace.endpoint)
+                older.write_provider(folder, terrace.endpoint, version)
                 (folder / "main.tf").write_text(PINNED % version[0])
                 terrace.text(folder, "init", f"-plugin-dir={provider.mirror}")
                 self.assertNotIn("Warning", terrace.text(folder, "apply", "-auto-approve"))
