@@ -12,7 +12,7 @@ States: terrace applies the types and the platform's stacks, and Terraform and O
   -record    compare only the arguments, and record the provider's answers and schema in tests/golden/agree
   -recorded  compare only the arguments, with the recorded answers; the default if the provider can't be installed
   -states    compare only the states
-  -sample    compare with the recorded answers, and let only Terraform plan terrace's states
+  -sample    only let Terraform plan terrace's states
   -older     let terrace plan the states that hashicorp/aws 4 and 5 write
 
 Prints a line for each difference. The exit code is 1 if there is any."""
@@ -77,7 +77,7 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
     kinds = [name for name in names if name != "platform"]
     real = "as asked for" if how == "recorded" else find_referees()
     if isinstance(real, str):
-        if how in ("record", "states", "older") or not kinds:
+        if how in ("record", "sample", "states", "older") or not kinds:
             return [(1, f"This needs hashicorp/aws itself, but {real}.")]
         print(f"Comparing with recorded answers of hashicorp/aws {referee.AWS} only: {real}.")
         return values.compare_recorded(terrace, work / "values", kinds)
@@ -90,7 +90,6 @@ def compare(how: str | None, names: list[str], work: pathlib.Path) -> list[tuple
         return older.compare(programs, work, kinds)
     if how == "sample":
         programs = programs[:2]
-        results = values.compare_recorded(terrace, work / "values", kinds) if kinds else []
     elif kinds and how != "states":
         results = values.compare_live(programs, work / "values", kinds, how == "record")
     parts = ([kinds] if kinds else []) + ([[]] if "platform" in names else [])
