@@ -11,8 +11,9 @@ import nodes
 import swarm
 
 HOST = "shop.lab.localhost"
+# It runs thousands of times in a lab, so the shell itself reads the body.
 SLOW = b"""#!/bin/sh
-cat >/dev/null
+while read -r _; do :; done
 sleep 0.2
 printf 'Content-Length: %s\\r\\n\\r\\nversion %s' $((8 + ${#VERSION})) "$VERSION"
 """

@@ -27,7 +27,7 @@ wait
 def write_source(folder: pathlib.Path, version: int) -> None:
     """Changes one line."""
     page = folder / "www/cgi-bin/slow"
-    page.write_bytes(public_shop.SLOW.replace(b"cat >", b"VERSION=%d\ncat >" % version))
+    page.write_bytes(public_shop.SLOW.replace(b"sleep", b"VERSION=%d\nsleep" % version))
     page.chmod(0o755)
 
 
