@@ -61,7 +61,8 @@ class World(ThreadedWSGIServer):
             self.controls.after_request()
         if own:
             return answer
-        time.sleep(max(0, self.delay - waited))  # as late as if nobody else had asked
+        if self.delay > waited:
+            time.sleep(self.delay - waited)  # as late as if nobody else had asked
         self.calls.append((begun, time.time(), repr(request)))
         return answer
 
@@ -168,6 +169,7 @@ def main():
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
     tuning.find_instances_without_copies()
+    tuning.find_instance_types_by_name()
     tuning.pick_attributes_directly()
     tuning.draw_request_ids_at_once()
     tuning.cache_xml()

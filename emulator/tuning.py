@@ -1,5 +1,6 @@
 """Makes moto cheaper to run and to fork. No response changes, but for its random ID."""
 
+import fnmatch
 import functools
 import gc
 import json
@@ -9,6 +10,7 @@ import botocore.utils
 from moto import backends
 from moto.core import errors, responses, serialize, utils
 from moto.ec2.models.core import TaggedEC2Resource
+from moto.ec2.models.instance_types import INSTANCE_TYPES, InstanceTypeBackend
 from moto.ec2.models.instances import InstanceBackend
 from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
 from moto.moto_api._internal import mock_random
@@ -95,6 +97,16 @@ def find_instances_without_copies() -> None:
                 if instance.id == instance_id:
                     return instance
         return original(backend, instance_id)
+
+
+def find_instance_types_by_name() -> None:
+    """moto takes each of a thousand types through its general filter."""
+
+    @around(InstanceTypeBackend, "describe_instance_types")
+    def describe_instance_types(original: Any, backend: Any, names: Any = None, filters: Any = None) -> Any:
+        patterns = (filters or {}).get("instance-type", [])
+        matching = {name for pattern in patterns for name in fnmatch.filter(INSTANCE_TYPES, pattern)}
+        return original(backend, names or list(matching), filters)
 
 
 def pick_attributes_directly() -> None:
