@@ -89,6 +89,12 @@ class Interpolation {
   }
 
  private:
+  void note_reference(const std::string& name, std::string_view value) {
+    if (!is_reference(value)) return;
+    reference_ = name;
+    reference_size_ = value.size();
+  }
+
   // An unset $name in the midst of a word is most often a piece of a password, so its gap does not name it.
   Status<std::string> append_bare_variable(const std::string& name, int depth) {
     const bool is_in_word = !result.empty() && std::isgraph(static_cast<unsigned char>(result.back())) != 0;
@@ -112,14 +118,12 @@ class Interpolation {
     if (value != nullptr) budget_.spend(value->size());
     const bool is_set = value != nullptr && !(empty_is_unset && is_blank(*value));
     if (how == '+') return is_set ? append_text(rest.substr(1), depth + 1) : Status<std::string>();
+    if (!is_set && how == '-' && rest.find('$') == std::string_view::npos) note_reference(name, rest.substr(1));
     if (!is_set && how == '-') return append_text(rest.substr(1), depth + 1);
     if (!is_set && how == '?')
       return Failure{fmt::format("${{{}}}{}{}", name, rest.size() > 1 ? ": " : "", rest.substr(1))};
     result += is_set ? *value : gap_for("${" + name + "}");
-    if (is_set && is_reference(*value)) {
-      reference_ = name;
-      reference_size_ = value->size();
-    }
+    if (is_set) note_reference(name, *value);
     return {};
   }
 

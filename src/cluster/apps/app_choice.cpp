@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "compose/files.h"
 #include "compose/project.h"
 
 namespace terrace::cluster {
@@ -30,6 +31,13 @@ enum class Match : uint8_t {
 
 const std::string& key_of(const ProjectOrigin& project) {
   return project.folders.begin()->first;
+}
+
+// An application's name loses all letters that are not ASCII.
+std::string name_in_key(const std::filesystem::path& folder) {
+  const std::string name = folder.filename();
+  const bool is_ascii = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; });
+  return compose::app_name_of(name) + (is_ascii ? "" : short_hash(name));
 }
 
 std::string folder_in(const std::string& key) {
@@ -151,11 +159,10 @@ AppChoice choose_of_two(const ProjectOrigin& project, const KnownApp& stated, co
 // A folder such as deploy/ has the same name in a preview. Then the name of the checkout tells the two apart.
 std::string folder_key(const ProjectOrigin& project, const std::string& remote) {
   std::filesystem::path checkout = project.path;
-  std::string key = compose::app_name_of(checkout.filename());
+  std::string key = name_in_key(checkout);
   const auto depth = std::ranges::count(project.repository, '/') - 1;  // a remote's name has one slash
   for (auto level = depth; level > 0; --level) checkout = checkout.parent_path();
-  if (depth > 0 && !project.name.empty() && project.name != key)
-    key = compose::app_name_of(checkout.filename()) + "/" + key;
+  if (depth > 0 && !project.name.empty() && project.name != key) key = name_in_key(checkout) + "/" + key;
   return remote.empty() ? key : key + "@" + remote;
 }
 

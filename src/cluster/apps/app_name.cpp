@@ -33,6 +33,7 @@ Result<Candidates> read_candidates(Apps& apps, const AppFolder& folder) {
   for (KnownApp* each : {&candidates.stated, &candidates.of_folder}) {
     Result<KnownApp> known = read_known(apps, each->name);
     if (known.ok() || given.empty()) *each = TRY(std::move(known));
+    if (each->record) each->record = folder.completed(*each->record);
   }
   return candidates;
 }
@@ -83,7 +84,8 @@ Result<std::optional<ProjectOrigin>> AppName::record_over(const DesiredApp& pres
   const Chosen* chosen = std::get_if<Chosen>(&choice);
   if (is_given || (chosen != nullptr && chosen->name == name)) return std::optional(next_record(now, app, is_given));
   const KnownApp& before = name == candidates.of_folder.name ? candidates.of_folder : candidates.stated;
-  if (unless_equal && before.record == app.record) return app.record;  // equal files are no answer
+  if (unless_equal && before.record && app.record && before.record->path == app.record->path)
+    return app.record;  // equal files are no answer
   return refuse(fmt::format("Another project has been deployed as {} meanwhile", name),
                 "This one was not deployed. Run the same command again.");
 }

@@ -152,11 +152,29 @@ ProjectOrigin AppFolder::origin(const Variables& variables) const {
   return origin;
 }
 
+ProjectOrigin AppFolder::completed(ProjectOrigin record) const {
+  if (!record.folders.empty() || record.repository.empty() || !record.path.starts_with('/') ||
+      !host_.files.exists(record.path))
+    return record;
+  const WorkTree::Remote remote = tree_->remote_at(record.path);
+  if ((record.repository + "/").starts_with(remote.name + "/"))
+    record.folders = {{folder_key(record, to_utf8(remote.address)), 0}};
+  return record;
+}
+
 std::string AppFolder::command_with_name(const std::string& name) const {
   const std::string elsewhere = options_.chdir.empty() ? "" : as_typed("-chdir=" + options_.chdir) + " ";
   std::string command = fmt::format("terrace {}apps deploy -name={}", elsewhere, name);
-  for (const std::string& each : options_.arguments) command += " " + as_typed(each);
-  return command;
+  for (const std::string& each : options_.arguments) {
+    const auto is_its = [&](const std::string& assignment) {
+      return each == assignment || each.ends_with("-set=" + assignment);
+    };
+    const auto set = std::ranges::find_if(options_.assignments, is_its);
+    command +=
+        " " +
+        as_typed(set == options_.assignments.end() ? each : each.substr(0, each.size() - set->size() + set->find('=')));
+  }
+  return options_.assignments.empty() ? command : command + "    # add the values of -set";
 }
 
 std::string AppFolder::new_name(const Variables& variables) const {

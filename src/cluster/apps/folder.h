@@ -44,7 +44,9 @@ class AppFolder {
   std::string folder_name() const;
   // Its name is an application's name, too. Its only folder is its own.
   ProjectOrigin origin(const Variables& variables) const;
-  // Returns the deploy that was typed, with -name.
+  // A record of 0.3.0 has only the end of its remote. Adds the rest, if its folder is on this machine.
+  ProjectOrigin completed(ProjectOrigin record) const;
+  // Returns the deploy that was typed, with -name. An error shows no value of -set, so that is left to fill in.
   std::string command_with_name(const std::string& name) const;
   // Returns the name that the project gets in a cluster that does not have it.
   std::string new_name(const Variables& variables) const;

@@ -169,7 +169,7 @@ class Restore {
     application_ = TRY(std::move(read));
     const bool was_managed = backup_.database || backup_.missing.contains(kDatabasePart);
     if (was_managed || has_database(target_) || (options_.from.empty() && has_database(backup_.app)))
-      withholds_database_ = application_.secrets.erase(app::kDatabaseSecret) > 0;
+      withheld_.insert(application_.secrets.extract(app::kDatabaseSecret));
     return {};
   }
 
@@ -180,7 +180,7 @@ class Restore {
 
   // A secret that terrace manages belongs to one database, and is never restored.
   Status<> check_database_secret() const {
-    if (!withholds_database_ || deployed() != nullptr || has_database(target_) ||
+    if (withheld_.empty() || deployed() != nullptr || has_database(target_) ||
         TRY(apps_.read_parameter(apps_.parameter_of(target_, app::kDatabaseSecret))))
       return {};
     return refuse(target_ + " has no database",
@@ -190,14 +190,37 @@ class Restore {
                               app::kDatabaseSecret, backup_.app, target_));
   }
 
+  // Returns what the copy has afterwards. Only what this restore writes counts as restored.
+  Result<app::StorageUses> uses_of_copy() const {
+    std::map<std::string, std::string> secrets = copied_secrets_;
+    for (const auto& [name, secret] : composition_.secrets) {
+      if (const auto present = TRY(apps_.read_parameter(apps_.parameter_of(target_, secret.parameter))))
+        secrets.emplace(secret.parameter, present->value);
+    }
+    std::set<std::string> restored;
+    for (const auto& [source, name] : present_.names) {
+      if (options_.scope.is_whole() || options_.scope.only.contains(source)) restored.insert(name);
+    }
+    app::StorageUses uses = app::storage_uses(target_, composition_, secrets);
+    for (app::StorageUse& use : uses)
+      use.is_restored = use.is_restored && (restored.contains(use.volume) || copied_secrets_.contains(use.secret));
+    return uses;
+  }
+
   Status<> check_shared_data() {
-    source_version_ =
+    const app::Composition source =
         TRY(checked(app::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
+    present_.names = app::names_in_copy(backup_.app, source, target_, composition_);
     if (options_.takes_secrets) copied_secrets_.insert(other_secrets_.begin(), other_secrets_.end());
-    const std::vector<std::string> warnings =
-        TRY(app::check_copy(app::storage_uses(backup_.app, source_version_, application_.secrets),
-                            app::storage_uses(target_, composition_, copied_secrets_), deployed() != nullptr));
-    for (const std::string& warning : warnings) apps_.reporter.caution(warning);
+    const app::StorageUses copy = TRY(uses_of_copy());
+    for (const auto& [own, other] : app::shared_uses(copy, app::storage_uses(backup_.app, source, withheld_))) {
+      if (other.secret.empty()) continue;
+      return refuse(fmt::format("{} has the login of the database of {}", target_, backup_.app),
+                    fmt::format("Its migrations would run on {}. Give {} a database of its own.", own.text(), target_));
+    }
+    const app::StorageUses of_source = app::storage_uses(backup_.app, source, application_.secrets);
+    for (const std::string& warning : TRY(app::check_copy(of_source, copy, deployed() != nullptr)))
+      apps_.reporter.caution(warning);
     return {};
   }
 
@@ -323,12 +346,11 @@ class Restore {
 
   Status<> match_copies() {
     const Scales& scales = deployed() == nullptr ? application_.scales : deployed()->scales;
-    present_ = {target_, app::users_in(composition_, target_, scales), report_.data.value().volumes, {}, options_.node};
+    present_ = {target_, app::users_in(composition_, target_, scales), report_.data.value().volumes, present_.names,
+                options_.node};
     for (VolumeReport& each : present_.volumes) {
       if (each.id.empty()) each.id = app::copy_id(each.name, each.instance);
     }
-    if (target_ != backup_.app)
-      present_.names = app::names_in_copy(backup_.app, source_version_, target_, composition_);
     copies_ = TRY(app::match_copies(backup_, present_));
     return {};
   }
@@ -339,6 +361,13 @@ class Restore {
           options_.node.empty() && copy.name == app::renamed_volume(copy.source, backup_.app, target_);
       if (!is_plain && !knows_copies()) return agent_too_old("this restore");
       TRY(check_stoppable(present_.volumes, target_, copy.name));
+    }
+    // An older leader takes each name of a folder for other data.
+    if (report_.features.contains(feature::kFolderVolumes)) return {};
+    for (const auto& [own, other] : TRY(find_shared_data(apps_, report_, {target_, composition_}))) {
+      if (own.has_driver && std::ranges::count(copies_, own.volume, &RestoredCopy::name) > 0)
+        return refuse(fmt::format("{} uses {}", other.app, own.text()),
+                      "A restore would replace its files, too. Remove it for the time of the restore.");
     }
     return {};
   }
@@ -434,8 +463,7 @@ class Restore {
   SecretVersions held_secrets_;                        // by the running version
   std::map<std::string, std::string> other_secrets_;   // the backup's values that differ, by key
   std::map<std::string, std::string> copied_secrets_;  // those that the target gets
-  bool withholds_database_ = false;                    // the backup has a managed database_url
-  app::Composition source_version_;                    // of a copy
+  std::map<std::string, std::string> withheld_;        // the backup's managed database_url
   app::Composition composition_;                       // that it runs afterwards
   app::RestoreTarget present_;
   std::vector<RestoredCopy> copies_;

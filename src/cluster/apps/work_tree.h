@@ -26,6 +26,8 @@ class WorkTree {
     std::string address;  // such as "github.com/acme/shop", whatever the protocol and the user are
   };
   Remote remote() const;
+  // The same for another folder.
+  Remote remote_at(const std::filesystem::path& folder) const { return WorkTree(loop_, processes_, folder).remote(); }
 
   // The paths of files, links and nested repositories. nullopt stands for all that there is.
   using Listing = std::optional<std::set<std::string>>;

@@ -145,6 +145,19 @@ class Names(unittest.TestCase):
             for number, remote in enumerate(remotes):
                 self.assertEqual(self.deploy(*Project(self.home / str(number) / "a", remote).write()), "a", remote)
 
+    def test_an_older_record_gets_its_whole_remote_from_its_folder(self) -> None:
+        for number, (client, name) in enumerate([("bakery", "site"), ("dentist", ""), ("bakery", "site")]):
+            project = Project(self.home / str(number) / "site", f"git@example.com:{client}/web/site.git")
+            self.assertEqual(self.deploy(*project.write()), name)
+            if name:
+                self.store_as("0.3.0", name)
+
+    def test_folders_with_other_letters_differ_and_an_answer_has_no_made_up_value(self) -> None:
+        first, second = (Project(self.home / each, "git@example.com:acme/shop", "shop") for each in ("сайт", "чаща"))
+        self.assertEqual(self.deploy(*first.write()), "shop")
+        self.assertEqual(self.deploy("-set=A=one", "-set", "B=two", *second.write()), "")
+        self.assertEqual(self.answers[0][3:6], ["-set=A", "-set", "B"])
+
     def test_a_listed_folder_that_states_another_name_stops_once(self) -> None:
         words = Project(self.home / "wiki", stated="mediawiki").write()
         self.assertEqual(self.deploy(*words), "")

@@ -133,7 +133,8 @@ class References(Case):
 
     def test_a_reference_is_filled_in_or_refused(self) -> None:
         self.write({".env": "PW=secret://pw\nSAME=${PW}\nURL=redis://:${PW}@cache\n", "pw.txt": "secret://pw\n"})
-        within = "x${PW}", "${PW}x", "$$${PW}", "${UNSET:-a $SAME}", "${URL}", "${PW}${SAME}"
+        within = "x${PW}", "${PW}x"
+        within += "$$${PW}", "${UNSET:-a $SAME}", "${URL}", "${PW}${SAME}", "-p${NO:-secret://pw}"
         places = [each for text in ("${PW}", *within) for each in self.places(text)]
         places += [({"environment": each}, {}) for text in within for each in ({"A": text}, [f"A={text}"])]
         places += [({"build": {"context": "empty", "args": ["PW"]}}, {}), ({"volumes": ["./.env:/a"]}, {})]

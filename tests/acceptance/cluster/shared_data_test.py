@@ -99,6 +99,22 @@ class SharedData(unittest.TestCase, reports.Reports):
                 self.assertIn(named, self.request("restore", "-into=staging", "shop", expect=1))
                 self.assertEqual(self.secrets(), {})
 
+    def test_a_copy_that_has_the_sources_login_already_is_refused(self) -> None:
+        for key, backup in ("legacy", {}), ("database_url", {"missing": ["the database"]}):
+            self.run_shop(project({}, (key,)), {key: URL}, **backup)
+            rotated = URL.replace("production", "rotated")
+            self.ssm.put_parameter(Name=f"/harbor/apps/secrets/staging/{key}", Type="SecureString", Value=rotated)
+            self.assertIn(key, self.request("restore", "-into=staging", "-volume=shop_data", "shop", "1", expect=1))
+
+    def test_an_older_leader_restores_no_folder_that_another_application_has(self) -> None:
+        part = {"instance": "i-1", "snapshot": "aaaabbbb", "volumes": ["shop_data", "shop_files"]}
+        self.run_shop(project(FOLDER), {}, parts=[part])
+        self.put("apps/wanted/other", {"request": "r1", "version": "v1"})
+        source = {"Bucket": reports.BUCKET, "Key": "etcd/apps/versions/shop/v1.json"}
+        self.s3.copy(source, reports.BUCKET, "etcd/apps/versions/other/v1.json")
+        self.assertIn("/srv/shop", self.request("restore", "shop", expect=1))
+        self.request("restore", "-volume=shop_data", "shop")
+
     def test_a_copy_names_the_secrets_that_it_gets(self) -> None:
         self.run_shop(project({}, ("mail_token", "legacy")), {"mail_token": "token", "legacy": URL})
         self.ssm.put_parameter(Name="/harbor/apps/secrets/staging/legacy", Type="SecureString", Value="own")
