@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import json
 import pathlib
+import subprocess
 import sys
 import tempfile
 import time
@@ -73,8 +74,10 @@ class Scene:
         self.lab.start_asking("clients", "env", f"PYTHONPATH={harness}", sys.executable, str(clients), str(self.record))
 
     def write(self, app: str, version: str, broken: str = "") -> str:
+        """Each version is another clone of the application's repository."""
         folder = self.folder / version / app
-        folder.mkdir(parents=True)
+        subprocess.run(["git", "init", "--quiet", "--template=", folder], check=True)
+        subprocess.run(["git", "-C", folder, "remote", "add", "origin", f"git@example.com:acme/{app}"], check=True)
         (folder / "compose.yaml").write_text(json.dumps(COMPOSE[app](version, broken)))
         return str(folder)
 

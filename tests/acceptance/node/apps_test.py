@@ -306,7 +306,7 @@ class Interruptions(AppsCase):
             out = self.fails(2, "deploy", "-timeout=1s", self.app("alone", "services: {web: {image: b}}\n"))
             self.assertIn("The change continues in the cluster", out)
             command = self.cluster.terrace.start("apps", "deploy", str(folder))
-            command.stdout.readline()
+            next(line for line in command.stdout if line.startswith("Deploying"))
             code, out = self.interrupt(command)
         self.assertEqual(code, 2, out)
         self.assertIn("Interrupted. The change continues in the cluster", out)
