@@ -171,7 +171,6 @@ def main():
     tuning.find_instances_without_copies()
     tuning.find_instance_types_by_name()
     tuning.pick_attributes_directly()
-    tuning.draw_request_ids_at_once()
     tuning.cache_xml()
     keep_policies()
     moto_more.add_placement_groups()

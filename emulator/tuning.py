@@ -1,4 +1,4 @@
-"""Makes moto cheaper to run and to fork. No response changes, but for its random ID."""
+"""Makes moto cheaper to run and to fork. No response changes."""
 
 import fnmatch
 import functools
@@ -13,7 +13,6 @@ from moto.ec2.models.core import TaggedEC2Resource
 from moto.ec2.models.instance_types import INSTANCE_TYPES, InstanceTypeBackend
 from moto.ec2.models.instances import InstanceBackend
 from moto.ec2.utils import EC2_PREFIX_TO_RESOURCE, get_prefix
-from moto.moto_api._internal import mock_random
 from moto.moto_server import werkzeug_app
 from moto.s3.models import FakeKey
 from werkzeug.test import Client
@@ -134,16 +133,6 @@ def pick_attributes_directly() -> None:
         return value
 
     serialize.ResponseSerializer.get_value = get_value
-
-
-def draw_request_ids_at_once() -> None:
-    """moto draws each of an ID's 52 characters by itself."""
-
-    def request_id(headers: dict[str, str]) -> str:
-        headers["x-amzn-requestid"] = mock_random.randbytes(26).hex()
-        return headers["x-amzn-requestid"]
-
-    responses.gen_amzn_requestid_long = request_id
 
 
 def cache_xml() -> None:
