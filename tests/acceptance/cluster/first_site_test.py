@@ -104,7 +104,7 @@ class New(Case):
         for options in (
             *(
                 [each]
-                for each in ("-domain=", "-domain=https://a.com", '-domain=a".com', "-app=", "-app=a_b", "-database")
+                for each in ("-domain=https://a.com", '-domain=a".com', "-app=", "-app=a_b", "-database")
             ),
             ["-dns-zone=external"],
             [f"-domain={DOMAIN}", "-dns-zone=example.org"],

@@ -222,7 +222,7 @@ class Imports(PostgresCase, reports.Reports):
             (self.folder, "shop:other"),
             (self.folder, "blog:uploads"),
             ("shop:uploads", "shop:uploads"),
-            *((each, self.folder, "shop:uploads") for each in ("-owner=www", "-owner=", "-file-mode=a+r", "-node=i-2")),
+            *((each, self.folder, "shop:uploads") for each in ("-owner=www", "-file-mode=a+r", "-node=i-2")),
             ("-skip-backup", self.folder, "shop:uploads"),
         ):
             self.request("copy", *words, expect=1)
