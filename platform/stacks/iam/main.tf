@@ -130,19 +130,11 @@ locals {
         Resource  = ["${local.config_arn}/session-lock.json", "${local.states_arn}/s3/terraform.tfstate*", "${local.cloudinit_arn}/etcd/settings/*"]
         Condition = local.own_buckets
       },
-      # It checks that its secrets exist, and stores those that come from files. It reads the applications' logs, and
-      # pushes their images. The pattern stands for the five actions that upload and download layers.
+      # It checks that its secrets exist, and stores those that come from files. It reads the applications' logs.
       {
-        Effect = "Allow"
-        Action = [
-          "ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter", "logs:FilterLogEvents",
-          "ecr:*Layer*", "ecr:BatchGetImage", "ecr:PutImage",
-        ]
-        Resource = [
-          "${local.parameters}/apps/secrets/*",
-          "arn:${local.partition}:logs:${var.region}:${local.account}:log-group:/${var.cluster_name}/apps/*",
-          "arn:${local.partition}:ecr:${var.region}:${local.account}:repository/${var.cluster_name}/*",
-        ]
+        Effect   = "Allow"
+        Action   = ["ssm:AddTagsToResource", "ssm:GetParameter", "ssm:GetParameters", "ssm:PutParameter", "logs:FilterLogEvents"]
+        Resource = ["${local.parameters}/apps/secrets/*", "arn:${local.partition}:logs:${var.region}:${local.account}:log-group:/${var.cluster_name}/apps/*"]
       },
       # It logs in to the registry. It wakes etcd's nodes with a tag, because they poll the bucket rarely while they are idle.
       {
@@ -307,15 +299,35 @@ resource "aws_iam_user_policy" "deployment" {
   name = "deployment"
   user = aws_iam_user.deployment[0].name
 
-  policy = jsonencode({
-    Version = "2012-10-17"
-    Statement = concat(local.deploys_containers, [
+  # With a long name of the cluster, IAM's limit has no room for the push.
+  policy = length(local.deployment_policies.with_push) <= 2048 ? local.deployment_policies.with_push : local.deployment_policies.without_push
+}
+
+locals {
+  deploys = concat(local.deploys_containers, [
+    {
+      Effect    = "Allow"
+      Action    = ["s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
+      Resource  = concat([local.config_arn, "${local.config_arn}/apps/*"], local.has_containers ? ["${local.cloudinit_arn}/etcd/apps/*"] : [])
+      Condition = local.own_buckets
+    },
+  ])
+
+  pushes_images = [
+    for statement in [
       {
-        Effect    = "Allow"
-        Action    = ["s3:ListBucket", "s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-        Resource  = concat([local.config_arn, "${local.config_arn}/apps/*"], local.has_containers ? ["${local.cloudinit_arn}/etcd/apps/*"] : [])
-        Condition = local.own_buckets
+        Effect = "Allow"
+        Action = [
+          "ecr:BatchCheckLayerAvailability", "ecr:BatchGetImage", "ecr:CompleteLayerUpload", "ecr:GetDownloadUrlForLayer",
+          "ecr:InitiateLayerUpload", "ecr:PutImage", "ecr:UploadLayerPart",
+        ]
+        Resource = ["arn:${local.partition}:ecr:${var.region}:${local.account}:repository/${var.cluster_name}/*"]
       },
-    ])
-  })
+    ] : statement if local.has_containers
+  ]
+
+  deployment_policies = {
+    with_push    = jsonencode({ Version = "2012-10-17", Statement = concat(local.deploys, local.pushes_images) })
+    without_push = jsonencode({ Version = "2012-10-17", Statement = local.deploys })
+  }
 }

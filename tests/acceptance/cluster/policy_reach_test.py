@@ -2,7 +2,6 @@
 the exceptions of docs/security.md. AWS's Service Authorization Reference says which resources each action has."""
 
 import contextlib
-import fnmatch
 import functools
 import json
 import pathlib
@@ -53,15 +52,6 @@ def listed(value: Any) -> list[Any]:
     return value if isinstance(value, list) else [value]
 
 
-def actions_of(pattern: str) -> list[str]:
-    if "*" not in pattern:
-        return [pattern]
-    service, name = pattern.split(":")
-    known = fnmatch.filter(REFERENCE.actions.get_actions_for_service(service), name)
-    assert known, pattern
-    return [f"{service}:{each}" for each in known]
-
-
 @functools.cache
 def arn_patterns(action: str) -> list[str]:
     """Returns the ARNs of the action's resource types, with ${...} for their parts."""
@@ -88,7 +78,7 @@ def reached(statements: list[Statement], east: set[str]) -> set[str]:
     found = set()
     for statement in statements:
         sid, condition = statement.get("Sid", ""), statement.get("Condition", {})
-        for action in (each for pattern in listed(statement["Action"]) for each in actions_of(pattern)):
+        for action in listed(statement["Action"]):
             if (
                 sid.startswith(EXCEPTIONS)
                 or f"`{action}`" in MANUAL.partition("## Exceptions")[2]

@@ -235,9 +235,9 @@ services:
         (push,) = (each for each in role["Statement"] if each["Sid"] == "PushImages")
         for action in push["Action"]:
             self.assertTrue(any(allows(each, action, push["Resource"][0]) for each in policy["Statement"]), action)
-        longest = json.dumps(policy, separators=(",", ":")).replace("harbor", "a" * 22)
-        longest = longest.replace("arn:aws:", "arn:aws-us-gov:").replace(world.REGION, "ap-southeast-2")
-        self.assertLessEqual(len(longest), 2048, "IAM's limit for a user")
+        longest = json.dumps(policy, separators=(",", ":")).replace("harbor", "a" * 16)
+        longest = longest.replace(world.REGION, "ap-southeast-2")
+        self.assertLessEqual(len(longest), 2048, "the page promises it for such a name")
 
     def test_logs_need_no_node(self):
         """No node has ever run the application news."""
