@@ -346,7 +346,8 @@ class AllStacksTest(unittest.TestCase):
                     if statement["Effect"] == "Allow":
                         self.assertFalse([a for a in actions if "*" in a], statement)
                         has_namespace = "cloudwatch:namespace" in statement.get("Condition", {}).get("StringEquals", {})  # metrics have no ARN
-                        self.assertTrue("*" not in resources or has_namespace or all(":Describe" in a for a in actions), statement)
+                        take_no_resource = all(":Describe" in a or a == "ecr:GetAuthorizationToken" for a in actions)
+                        self.assertTrue("*" not in resources or has_namespace or take_no_resource, statement)
                         self.assertNotEqual(statement.get("Principal"), "*")
 
     def test_user_data_and_outputs_hold_no_secret(self):
