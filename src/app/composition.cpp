@@ -64,6 +64,12 @@ void read_deploy_settings(const Json& deploy, AppService& service) {
   const Json& reserved = object_at(object_at(deploy, "resources"), "reservations");
   service.reserved = {static_cast<int64_t>(std::strtod(text_at(reserved, "cpus").c_str(), nullptr) * 1e9),
                       compose::parse_bytes(text_at(reserved, "memory")).value_or(0)};
+  const Json& policy = object_at(deploy, "restart_policy");
+  if (const std::string condition = text_at(policy, "condition"); !policy.empty())
+    service.restart = condition == "none"         ? RestartCondition::kNone
+                      : condition == "on-failure" ? RestartCondition::kOnFailure
+                                                  : RestartCondition::kAny;
+  service.max_attempts = number_at(policy, "max_attempts");
   for (const char* key : {"update_config", "rollback_config"})
     service.starts_first = service.starts_first || text_at(object_at(deploy, key), "order") == "start-first";
 }
@@ -115,8 +121,11 @@ std::optional<AppPort> read_port(const Json& entry) {
 
 AppServices read_services(const Composition& composition) {
   AppServices services;
-  for (const auto& [name, service] : object_at(composition.document, "services").items())
-    services[name] = read_service(service, object_at(composition.order, name.c_str()));
+  for (const auto& [name, written] : object_at(composition.document, "services").items()) {
+    AppService& service = services[name] = read_service(written, object_at(composition.order, name.c_str()));
+    for (const std::string& port : strings_at(composition.exposed, name.c_str()))
+      service.exposed.insert(static_cast<int>(std::strtol(port.c_str(), nullptr, 10)));
+  }
   return services;
 }
 
@@ -137,13 +146,6 @@ std::string docker_name(const std::string& app, const std::string& key, const Js
     if (!text_at(*holder, "name").empty()) return text_at(*holder, "name");
   }
   return is_external(definition) ? key : app + "_" + key;
-}
-
-Composition with_services(Composition composition, const std::set<std::string>& names) {
-  nlohmann::json& services = composition.document["services"];
-  for (auto each = services.begin(); each != services.end();)
-    each = names.contains(each.key()) ? std::next(each) : services.erase(each);
-  return composition;
 }
 
 Composition with_images(Composition composition, const PinnedImages& images) {

@@ -26,6 +26,7 @@ struct Composition {
   std::map<std::string, std::string> configs = {};  // contents by key, without external configs
   std::map<std::string, AppSecret> secrets = {};    // by key
   nlohmann::json order = {};                        // the value of compose::kOrderKey, which older agents ignore
+  nlohmann::json exposed = {};                      // and that of compose::kExposeKey
 };
 
 struct AppPort {
@@ -59,14 +60,18 @@ struct AppService {
   std::vector<AppMount> mounts = {};
   std::set<std::string> config_targets = {};
   std::set<std::string> networks = {};                 // keys
-  std::map<std::string, Condition> dependencies = {};  // empty unless some service waits for service_healthy
+  std::map<std::string, Condition> dependencies = {};  // older commands stored none without a service_healthy
   std::vector<std::string> constraints = {};
   uint64_t max_per_node = 0;  // 0 is no limit
   Resources reserved = {};
   bool starts_first = false;  // in an update or in a rollback
   bool has_logging = false;
   bool has_secret_variables = false;
+  std::optional<RestartCondition> restart = {};  // nullopt if its file states none
+  uint64_t max_attempts = 0;
+  std::set<int> exposed = {};  // the TCP ports of `expose`
 
+  bool is_job() const { return mode == ServiceMode::kReplicatedJob || mode == ServiceMode::kGlobalJob; }
   bool is_global() const { return mode == ServiceMode::kGlobal || mode == ServiceMode::kGlobalJob; }
   // Returns whether it is a migration or has a schedule.
   bool is_idle() const;
@@ -91,8 +96,6 @@ bool is_external(const nlohmann::json& definition);
 // Returns the name in Docker of a network or volume with this key and definition.
 std::string docker_name(const std::string& app, const std::string& key, const nlohmann::json& definition);
 
-// Removes all other services.
-Composition with_services(Composition composition, const std::set<std::string>& names);
 // Replaces the images of those of the services that it has.
 Composition with_images(Composition composition, const PinnedImages& images);
 

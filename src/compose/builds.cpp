@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/encoding.h"
 #include "base/file_system.h"
@@ -148,6 +149,19 @@ void drop_unset_arguments(const std::string& name, Build& build) {
                     name, joined(unset)));
 }
 
+DockerfileSigns signs_in(const std::string& dockerfile) {
+  static const RE2 kStage(R"((?i)\s*FROM\s.*)"), kUser(R"((?i)\s*USER\s+(\S+)\s*)"), kHostName(R"(\bHOSTNAME[= ])");
+  DockerfileSigns signs;
+  for (const std::string& line : split(dockerfile, '\n')) {
+    if (trim(line).starts_with('#')) continue;
+    if (RE2::FullMatch(line, kStage)) signs = {};
+    RE2::FullMatch(line, kUser, &signs.user);
+    signs.has_next_server = signs.has_next_server || line.find(".next/standalone") != std::string::npos;
+    signs.sets_host_name = signs.sets_host_name || RE2::PartialMatch(line, kHostName);
+  }
+  return signs;
+}
+
 Build checked_build(Project& project, const std::string& name, Json definition, const std::string& image,
                     LocalFiles& local) {
   Build build{std::move(definition), is_local_name(image) ? "" : image};
@@ -163,6 +177,9 @@ Build checked_build(Project& project, const std::string& name, Json definition, 
     take_build_secrets(project, name, build.definition);
     BuildReach(project, name, build, local).judge();
     drop_unset_arguments(name, build);
+    const std::string dockerfile = dockerfile_of(build.definition);
+    build.dockerfile =
+        signs_in(dockerfile.empty() ? text_at(build.definition, "dockerfile_inline") : local.start_of(dockerfile));
   } catch (const AppProblem& problem) {
     build.problem = problem;
     if (build.image.empty()) project.problems.add(problem);

@@ -9,12 +9,6 @@
 
 namespace terrace {
 
-namespace {
-
-constexpr size_t kMaxFolderBytes = 4U << 20U;  // of all files together
-
-}  // namespace
-
 FolderReader::FolderReader(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {
   add_to_project(".");
 }

@@ -11,6 +11,8 @@
 
 namespace terrace {
 
+inline constexpr size_t kMaxFolderBytes = 4U << 20U;  // of all files of an application
+
 // File contents by path, relative to the application's folder.
 using AppFiles = std::map<std::string, std::string>;
 

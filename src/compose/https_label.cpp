@@ -1,6 +1,7 @@
 #include "compose/https_label.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -42,6 +43,11 @@ Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
 bool is_host_name(std::string_view text) {
   static const RE2 kName(R"((?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)");
   return text.size() <= kMaxHostLength && RE2::FullMatch(re2::StringPiece(text.data(), text.size()), kName);
+}
+
+bool is_port_of_other_protocol(int port) {
+  static const std::set<int> kPorts = {22, 25, 465, 587, 1025, 1433, 3306, 5432, 5672, 6379, 9092, 11211, 27017};
+  return kPorts.contains(port);
 }
 
 bool is_route_name(const std::string& text) {

@@ -14,6 +14,13 @@ inline constexpr const char* kRedirectLabel = "terrace.https.redirect";  // host
 inline constexpr const char* kHttpsTimeoutLabel = "terrace.https.timeout";  // for a response, and of a quiet WebSocket
 inline constexpr const char* kHttpsNetwork = "https";  // joined by an application's public services and the proxies
 
+// Advice for a program that listens on the address of its host name. A task has one for each of its networks.
+inline constexpr const char* kListenEverywhere =
+    "Make the program listen on all addresses. For Next.js, set HOSTNAME: 0.0.0.0 under environment";
+
+// Returns whether a port is the usual one of SSH, mail, a database, a cache or a queue.
+bool is_port_of_other_protocol(int port);
+
 struct PublicHost {
   std::string name;  // "HOST" in lower case, or "HOST/PATH"
   int port = 0;      // of the container

@@ -61,8 +61,7 @@ services named
     mode mode
   depends_on named
     condition text one_of=service_started|service_healthy|service_completed_successfully
-    required flag
-    restart flag harmless
+    required,restart flag
   deploy mapping
     endpoint_mode text one_of=vip|dnsrr
     labels pairs

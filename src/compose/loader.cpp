@@ -77,8 +77,10 @@ std::vector<YamlDocument> Loader::parse(const std::string& file, const std::stri
   Result<std::vector<YamlDocument>, std::string> documents = read_yaml_documents(folder_.read(file, user), budget_);
   if (!documents.ok()) throw AppProblem{fmt::format("{} can't be read", file), documents.error() + "."};
   const Lookup lookup = lookup_in(scope);
-  for (YamlDocument& each : *documents)
+  for (YamlDocument& each : *documents) {
     each.value = normalize(each.value, {app_, file, directory, lookup, budget_, problems_});
+    places_.add(file, each.lines);
+  }
   return std::move(*documents);
 }
 

@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "compose/env_file.h"
+#include "compose/places.h"
 #include "compose/problems.h"
 #include "compose/source.h"
 #include "compose/yaml.h"
@@ -61,6 +62,7 @@ class Loader {
   // Returns a lookup in `scope` that records the names in used_variables().
   Lookup lookup_in(const Scope& scope);
   const std::set<std::string>& used_variables() const { return used_variables_; }
+  const Places& places() const { return places_; }
 
  private:
   // The files whose services others extend, by path. Each is loaded once for a scope.
@@ -79,6 +81,7 @@ class Loader {
   Budget& budget_;
   Problems& problems_;
   std::set<std::string> used_variables_;
+  Places places_;
   std::vector<std::string> including_;  // the chain of files that is being loaded
   std::vector<std::string> extending_;  // the chain of services that is being extended
 };

@@ -38,6 +38,11 @@ class LocalFiles {
   // Returns whether the user has asked for the path to be uploaded. Git's rules then do not apply to it.
   virtual bool is_requested(const std::string& path) const = 0;
 
+  // Returns 0 if that is unknown.
+  virtual uint64_t size_of(const std::string& path) const = 0;
+  // Returns the beginning of a file, which is not uploaded for that. It is empty if the file can't be read.
+  virtual std::string start_of(const std::string& path) const = 0;
+
   // These three also take absolute paths, and those that begin with ~/.
   // Returns kOfCluster or kNone.
   virtual Privacy privacy_of_place(const std::string& path) const = 0;

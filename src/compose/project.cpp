@@ -29,6 +29,7 @@ constexpr FileNames kMainFiles = {"compose.yaml", "compose.yml", "docker-compose
 constexpr FileNames kOverrideFiles = {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
                                       "docker-compose.override.yaml"};
 constexpr std::array kResourceParts = {"networks", "volumes", "configs", "secrets"};
+constexpr size_t kUnsetNamesShown = 8;  // of one service
 constexpr const char* kNameVariable = "COMPOSE_PROJECT_NAME";
 
 // Adds the names of the top-level entries in `part` that a service refers to.
@@ -121,6 +122,7 @@ class ProjectReader {
     for (const auto& secret : document["secrets"].items())
       problems.attempt([&] { take_secret(secret.key(), secret.value()); });
     project_.sources = folder_.used();
+    project_.places = loader_.places();
   }
 
   void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
@@ -280,8 +282,11 @@ class ProjectReader {
       if (value.is_null()) require_variables(project_.name, fmt::format("services.{}.environment", name), variable);
       if (value.is_null()) unset.push_back(variable.substr(0, variable.find_first_of(" \t:")));  // a value may follow
     }
+    const size_t more = unset.size() - std::min(unset.size(), kUnsetNamesShown);
+    unset.resize(unset.size() - more);
     if (!unset.empty())
-      project_.remark(fmt::format("{} runs without {}, which .env does not set.", name, joined(unset)));
+      project_.remark(fmt::format("{} runs without {}{}, which .env does not set.", name, joined(unset),
+                                  more == 0 ? "" : fmt::format(" and {} more", more)));
     service.erase("environment");
     deployed_.insert(variables.begin(), variables.end());
     if (!variables.empty()) service["environment"] = variables;

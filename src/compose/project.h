@@ -11,6 +11,7 @@
 
 #include "compose/budget.h"
 #include "compose/local_files.h"
+#include "compose/places.h"
 #include "compose/problems.h"
 #include "compose/source.h"
 
@@ -24,6 +25,13 @@ struct SecretSource {
   std::optional<std::string> value;  // of its variable
 };
 
+// What the last stage of a Dockerfile seems to do.
+struct DockerfileSigns {
+  std::string user = {};
+  bool has_next_server = false;  // the standalone one of Next.js
+  bool sets_host_name = false;
+};
+
 // How a service's image is built.
 struct Build {
   nlohmann::json definition;               // its `build`, with the paths from the application's folder
@@ -31,6 +39,7 @@ struct Build {
   std::optional<AppProblem> problem = {};  // why it can't be built; only for one that has an `image`
   std::string official_image = {};         // its name, if Docker Hub may have that without an owner, as caddy:2
   std::vector<std::string> warnings = {};  // that matter once it is built; the project has those of one without `image`
+  DockerfileSigns dockerfile = {};
 };
 
 struct Builds {
@@ -62,6 +71,8 @@ struct Project {
   std::vector<std::string> sources;             // the files that were read, which excludes those of secrets
   std::string directory;                        // of its first Compose file
   Builds builds;
+  Places places;
+  std::set<std::string> https_proxies;    // the services that seem to do HTTPS themselves
   std::vector<std::string> warnings;      // whole sentences
   std::set<std::string> harmless;         // those warnings that ask for no action
   std::vector<std::string> translations;  // a line for each mounted path of the project, and each build

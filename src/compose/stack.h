@@ -19,12 +19,13 @@ void translate_to_stack(Project& project, const FileReader& read, const ProjectO
 // Its steps, each in a file of its own.
 // Returns whether the service has a schedule. Profiles do not apply to it.
 bool is_scheduled(const nlohmann::json& service);
-// Checks schedules. Labels those of the `awaited` services that are migrations, and returns them.
-std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
+// Checks schedules. Labels those of the `awaited` services that are migrations.
+void mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
 
 void translate_project_paths(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget);
 void translate_secret_variables(Project& project);
 void check_labels(Project& project);
+void check_addresses(Project& project);
 void translate_services(Project& project, Budget& budget);
 void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
@@ -43,6 +44,8 @@ std::string key_from(const std::string& identity);
 inline constexpr const char* kSecretVariablesKey = "secret_environment";
 // The top-level key with the conditions of depends_on, by service and dependency.
 inline constexpr const char* kOrderKey = "x-terrace-order";
+// The top-level key with the TCP ports of `expose`, by service.
+inline constexpr const char* kExposeKey = "x-terrace-expose";
 
 // Returns a text in which swarm mode finds no template.
 std::string escape_templates(std::string text);
@@ -54,6 +57,9 @@ bool is_node_port(int port, std::string_view protocol);
 inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
 std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes);
+
+// Returns whether an entry of `volumes` mounts the host's time zone. Nodes have no such file, and use UTC.
+bool mounts_time_zone(const nlohmann::json& mount);
 
 bool is_shared_volume(const nlohmann::json& volume);
 Status<AppProblem> check_shared_volume(const std::string& name, const nlohmann::json& volume);

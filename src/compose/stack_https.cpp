@@ -80,15 +80,16 @@ std::string reason_for_stop_first(const Project& project, const Json& service) {
 }
 
 void keep_available(Project& project, const std::string& name, Json& service) {
-  const auto warn = [&](const std::string& predicate) {
-    project.warnings.push_back(fmt::format("{} is public and {}.", name, predicate));
+  // Under Compose, a service is down in each of these cases, too.
+  const auto note = [&](const std::string& predicate) {
+    project.remark(fmt::format("{} is public and {}.", name, predicate));
   };
   Json& deploy = service["deploy"];
   if (!object_at(deploy, "update_config").contains("order")) {
     const std::string reason = reason_for_stop_first(project, service);
     if (reason.empty()) deploy["update_config"]["order"] = "start-first";
     if (!reason.empty())
-      warn(
+      note(
           fmt::format("has {}, so a deploy stops each task before it starts the next, unless "
                       "deploy.update_config.order is start-first",
                       reason));
@@ -98,9 +99,9 @@ void keep_available(Project& project, const std::string& name, Json& service) {
     service.emplace("stop_grace_period", kTimeForOpenRequests);
   const Json& check = object_at(service, "healthcheck");
   if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
-    warn("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
+    note("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
   if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
-    warn("has one replica, so it is down for up to two minutes if its node fails");
+    note("has one replica, so it is down for up to two minutes if its node fails");
 }
 
 }  // namespace

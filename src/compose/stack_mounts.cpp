@@ -20,6 +20,15 @@ namespace {
 
 using Json = nlohmann::json;
 
+// On Flatcar and on Fedora CoreOS.
+bool is_on_each_node(const std::string& path) {
+  static const RE2 kPresent(
+      R"(/|/(?:proc|sys|dev)(?:/.*)?|/(?:etc|home|opt|run|tmp|usr|var)|(?:/usr)?/lib/modules|/usr/share/zoneinfo(?:/.*)?|)"
+      R"(/etc/(?:group|hosts|machine-id|os-release|passwd|resolv\.conf|ssl|ssl/certs)|/opt/data|)"
+      R"(/var/(?:run|lib|log|log/journal|lib/docker|lib/docker/(?:containers|volumes)|lib/terrace(?:/metrics)?))");
+  return RE2::FullMatch(path, kPresent);
+}
+
 class MountTranslator {
  public:
   MountTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
@@ -52,7 +61,7 @@ class MountTranslator {
 
   void warn_of_local_data() {
     if (!volumes_.empty())
-      warn(fmt::format(
+      project_.remark(fmt::format(
           "A local volume is lost with its node, except for its backups. Its tasks wait while that node is down: {}.",
           fmt::join(volumes_, ", ")));
     if (!folders_.empty())
@@ -163,8 +172,15 @@ class MountTranslator {
       warn(
           name_ +
           " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
+    } else if (mounts_time_zone(mount)) {
+      warn(fmt::format(
+          "{} runs without {}{}, which the nodes lack. They use UTC. Remove the mount, and set the variable TZ.", name_,
+          source, project_.places.of(name_, "volumes", source)));
     } else if (!flag_at(mount, "read_only")) {
       folders_.insert(source);
+    } else if (!is_on_each_node(clean_path(source))) {
+      warn(fmt::format("{} can start only on a node that has {}{}. Copy it into the project, and mount it as ./NAME.",
+                       name_, source, project_.places.of(name_, "volumes", source)));
     }
   }
 
@@ -184,6 +200,11 @@ std::string separate_copies_warning(const std::string& service, const std::set<s
       "The replicas of {} get a separate copy of {} on each node, and a new copy is empty. For one copy on one node, "
       "give the service the label {}: \"true\" under deploy. For one on EFS, give the volume the label {}: \"true\".",
       service, fmt::join(volumes, ", "), kColocateLabel, kSharedLabel);
+}
+
+bool mounts_time_zone(const Json& mount) {
+  const std::string source = clean_path(text_at(mount, "source"));
+  return text_at(mount, "type") == "bind" && (source == "/etc/localtime" || source == "/etc/timezone");
 }
 
 bool is_shared_volume(const Json& volume) {

@@ -11,6 +11,7 @@
 #include "base/file_system.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/files.h"
 #include "compose/merge.h"
 #include "compose/secret_references.h"
 #include "compose/stack.h"
@@ -167,9 +168,13 @@ class PathTranslator {
     if (has_files || (is_requested && found.kind == Kind::kFolder)) return ship(mount, found, service);
     if (was_shipped)
       refuse(path, "was shipped, and now has no file to ship",
-             found.ignored.empty() ? "Put its files back, or remove the mount. For data, mount a named volume."
-                                   : fmt::format("Git ignores its files. Add -upload={}.", shown_path(path)));
-    const std::string user = text_at(service, "user");
+             fmt::format("For data that {} writes, {}. Otherwise {}.", name_, volume_advice(mount, Kind::kFolder),
+                         found.ignored.empty()
+                             ? "put its files back, or remove the mount"
+                             : fmt::format("add -upload={}, because git ignores its files", shown_path(path))));
+    std::string user = text_at(service, "user");
+    if (user.empty() && project_.builds.services.contains(name_))
+      user = project_.builds.services.at(name_).dockerfile.user;
     if (!flag_at(mount, "read_only") && !has_word("root 0", split(user + ":", ':')[0]) && !user.empty())
       warn(fmt::format("The user {} of {} can write to {} only if the image has that folder, and the user owns it.",
                        user, name_, text_at(mount, "target")));
@@ -177,6 +182,16 @@ class PathTranslator {
       warn(fmt::format("The files in {} are not uploaded, because git ignores them. A new volume starts without them.",
                        shown_path(path)));
     mount_volume(mount, service);
+  }
+
+  static std::string volume_advice(const Json& mount, Kind kind) {
+    static const RE2 kOthers("[^a-z0-9]+");
+    const std::string target = clean_path(text_at(mount, "target"));
+    const std::string folder = kind == Kind::kFile ? directory_of(target) : target;
+    std::string key = ascii_lower(last_name(folder));
+    RE2::GlobalReplace(&key, kOthers, "");
+    return fmt::format("mount a named volume, as in \"{0}:{1}\", and add {0} under the top-level \"volumes\"",
+                       key.size() < 2 ? "data" : key, folder == "/" ? "/data" : folder);
   }
 
   void check_missing(const Json& mount) const {
@@ -223,11 +238,18 @@ class PathTranslator {
   // which would otherwise be lost with its task.
   void ship(const Json& mount, const LocalPath& found, Json& service) {
     const std::string path = text_at(mount, "source"), target = clean_path(text_at(mount, "target"));
+    if (is_full_) return;  // one error says it
     if (found.files.size() > kMaxShippedFiles) refuse_size(path);
+    if (!flag_at(mount, "read_only"))
+      warn(fmt::format(
+          "{0} can't write to {1}:{2}{3}, because shipped files are read-only. If {0} only reads there, add :ro. For "
+          "data that it writes, {4}. \"terrace apps copy\" fills that volume.",
+          name_, shown_path(path), target, project_.places.of(name_, "volumes", target),
+          volume_advice(mount, found.kind)));
     for (const LocalFile& file : found.files) {
       const std::string place = clean_path(join_path(target, file.name));
       if (is_hidden(place, target)) continue;
-      const std::string key = add_config(clean_path(join_path(path, file.name)), place, file.mode);
+      const std::string key = add_config(path, clean_path(join_path(path, file.name)), place, file.mode);
       service["configs"].push_back({{"source", key}, {"target", place}, {"mode", file.mode}});
       budget_.spend_on(service["configs"].back());
     }
@@ -241,14 +263,27 @@ class PathTranslator {
 
   [[noreturn]] void refuse_size(const std::string& path) const {
     refuse(path, "is too large",
-           fmt::format("An application can ship {} of up to {} KiB each. Copy more into the image with "
-                       "\"build\". If it is a folder for data, add it to .gitignore, and it becomes a volume.",
-                       count_text(kMaxShippedFiles, "file"), kMaxConfigBytes / 1024));
+           fmt::format("An application can ship {} of up to {} KiB each, and {} MiB in all. Copy more into the image "
+                       "with \"build\". If it is a folder for data, add it to .gitignore, and it becomes a volume.",
+                       count_text(kMaxShippedFiles, "file"), kMaxConfigBytes / 1024, kMaxFolderBytes >> 20U));
+  }
+
+  // The limits for all files are blamed on the mount that passes them, and not on each file after it.
+  std::string read_shipped(const std::string& mounted, const std::string& path) {
+    const uint64_t size = local_.size_of(path);
+    if (size > kMaxConfigBytes) refuse_size(path);
+    is_full_ =
+        shipped_.size() >= kMaxShippedFiles || (!read_paths_.contains(path) && shipped_bytes_ + size > kMaxFolderBytes);
+    if (is_full_) refuse_size(mounted);
+    std::optional<std::string> text = read_(path);
+    if (!text) refuse(path, "has just changed", "Run the command again.");
+    if (read_paths_.insert(path).second) shipped_bytes_ += size;
+    return std::move(*text);
   }
 
   void check_content(const std::string& path, const std::string& text) {
     if (to_utf8(path) != path) refuse(path, "has a name that is not UTF-8", "Rename the file.");
-    if (text.size() > kMaxConfigBytes || shipped_.size() > kMaxShippedFiles) refuse_size(path);
+    if (text.size() > kMaxConfigBytes) refuse_size(path);
     judge(path, privacy_of(path, text), kMountAsSecret);
     const auto is_variable = [](const auto& secret) { return secret.second.value.has_value(); };
     if (std::ranges::any_of(project_.secrets, is_variable) && std::ranges::count(project_.sources, path) > 0)
@@ -262,20 +297,21 @@ class PathTranslator {
 
   // Returns the config's key. `docker stack deploy` sorts a service's configs by name, and equal names by chance, which
   // restarts its tasks. So a second mount gets another key, and the hash comes before the part that may be cut.
-  std::string add_config(const std::string& path, const std::string& target, uint32_t mode) {
+  std::string add_config(const std::string& mounted, const std::string& path, const std::string& target,
+                         uint32_t mode) {
     std::string key = key_of(configs_.insert(path).second ? path : path + ":" + target);
     const size_t hash = key.rfind('-');
     key = hash == std::string::npos ? key : key.substr(hash + 1) + "-" + key.substr(0, hash);
-    if (!shipped_.insert(key).second) return key;
-    std::optional<std::string> text = read_(path);
-    if (!text) refuse(path, "has just changed", "Run the command again.");
-    check_content(path, *text);
-    budget_.spend(text->size());
+    if (shipped_.contains(key)) return key;
+    std::string text = read_shipped(mounted, path);
+    check_content(path, text);
+    budget_.spend(text.size());
+    shipped_.insert(key);
     if ((mode & kReadableByAll) == 0)
       warn(fmt::format("Only root can read {} in the container, because it has the mode {:04o}.", shown_path(path),
                        mode));
-    project_.document["configs"][key] = text->empty() ? Json{{"template_driver", "golang"}} : Json::object();
-    project_.configs[key] = text->empty() ? kEmptyTemplate : std::move(*text);
+    project_.document["configs"][key] = text.empty() ? Json{{"template_driver", "golang"}} : Json::object();
+    project_.configs[key] = text.empty() ? kEmptyTemplate : std::move(text);
     return key;
   }
 
@@ -293,6 +329,9 @@ class PathTranslator {
   std::set<std::string> volumes_;  // paths
   std::set<std::string> written_;  // the volumes that a service may write to
   std::set<std::string> warned_;
+  std::set<std::string> read_paths_;
+  uint64_t shipped_bytes_ = 0;
+  bool is_full_ = false;
 };
 
 }  // namespace

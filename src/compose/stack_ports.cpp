@@ -120,10 +120,16 @@ class PortTranslator {
   void warn_of_own_proxy() {
     if (is_public_ || web_ports_.empty()) return;
     const auto& [published, owner] = *web_ports_.begin();
+    if (project_.https_proxies.contains(owner.first))
+      return warn(fmt::format(
+          "{0} publishes port {1}, which the internet can't reach, and seems to do HTTPS itself. The load balancer has "
+          "the certificate, and sends plain HTTP. For a public address, remove {0}, and add the label {2} under the "
+          "\"deploy\" of the service behind it. Or first make {0} serve plain HTTP without a redirect.",
+          owner.first, published, kHttpsLabel));
     warn(
         fmt::format("{} publishes port {}, which the internet can't reach. For a public address, add the label {}: "
                     "\"HOST:{}\" under its \"deploy\". The load balancer has the certificate, and sends plain HTTP.",
-                    owner.first, published, kHttpsLabel, owner.second == 443 ? 80 : owner.second));
+                    owner.first, published, kHttpsLabel, owner.second));
   }
 
  private:

@@ -62,7 +62,7 @@ bool is_scheduled(const Json& service) {
   return deploy_labels(service).contains(kScheduleLabel);
 }
 
-std::set<std::string> mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget) {
+void mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget) {
   Json& services = project.document["services"];
   for_each_service(project, check_schedule);
   std::set<std::string> migrations;
@@ -87,7 +87,6 @@ std::set<std::string> mark_runs(Project& project, const std::set<std::string>& a
       project.warnings.push_back(fmt::format(
           "{} has {}, which limits only \"terrace apps run\", and not its tasks or requests.", name, kTimeoutLabel));
   }
-  return migrations;
 }
 
 }  // namespace terrace::compose

@@ -7,6 +7,8 @@
 
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/cron.h"
+#include "compose/https_label.h"
 #include "compose/merge.h"
 #include "compose/security_option.h"
 #include "compose/stack.h"
@@ -19,6 +21,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int64_t kMinMemoryBytes = 4 << 20;  // in swarm mode
+constexpr int64_t kSmallestWorkerBytes = 1 << 30;
+constexpr int kMigrationRetries = 10;  // for a plain on-failure, because later deploys wait for a migration
 
 bool is_password(const std::string& variable, const std::string& value) {
   const std::string text = ascii_lower(value);
@@ -78,7 +82,8 @@ class ServiceTranslator {
     for (const char* key : {"dns", "dns_search"}) {
       if (service_.contains(key)) std::erase(service_[key].get_ref<Json::array_t&>(), Json(""));
     }
-    service_.erase("expose");  // services reach all ports of each other
+    take_exposed_ports();
+    check_host_name();
   }
 
  private:
@@ -88,6 +93,23 @@ class ServiceTranslator {
   }
   const Json& deploy() const { return object_at(service_, "deploy"); }
   bool is_job() const { return text_at(deploy(), "mode").ends_with("-job"); }
+
+  // Services reach all ports of each other. A deploy only watches for these.
+  void take_exposed_ports() {
+    static const RE2 kTcpPort(R"((\d{1,5})(?:-\d+)?(?i:/tcp)?)");
+    for (const Json& each : take_member(service_, "expose")) {
+      if (std::string port; RE2::FullMatch(each.get<std::string>(), kTcpPort, &port))
+        project_.document[kExposeKey][name_].push_back(port);
+    }
+  }
+
+  void check_host_name() {
+    static const RE2 kRabbit(R"((?:.*/)?rabbitmq(?:[:@].*)?)");
+    if (RE2::FullMatch(text_at(service_, "image"), kRabbit) && !service_.contains("hostname") &&
+        !list_at(service_, "volumes").empty() && !object_at(service_, "environment").contains("RABBITMQ_NODENAME"))
+      warn(fmt::format("keeps its data under its host name, and each task has a new one{}. Set hostname: {}",
+                       project_.places.of(name_, "volumes"), name_));
+  }
 
   void check_image() {
     static const RE2 kReference(
@@ -189,6 +211,11 @@ class ServiceTranslator {
     } else if (!attempts.empty()) {
       policy.emplace("max_attempts", *parse_integer(attempts));
     }
+    const bool is_migration = object_at(deploy(), "labels").contains(kMigrationLabel);
+    if (is_migration && condition == "on-failure" && policy.emplace("max_attempts", kMigrationRetries).second)
+      project_.remark(
+          fmt::format("{0} is tried again {1} times, not for ever. For more, write restart: on-failure:COUNT.", name_,
+                      kMigrationRetries));
     if (condition.empty() && is_awaited && !is_job()) condition = "on-failure";
     if (condition.empty() && policy.empty()) return;
     condition = condition == "no" || condition == "false" || condition == "none" ? "none"
@@ -197,9 +224,11 @@ class ServiceTranslator {
     policy["condition"] = condition;
     service_["deploy"]["restart_policy"] = std::move(policy);
     if (is_job() || is_scheduled(service_)) return;
-    if (condition == "none" && !is_awaited)
-      warn(
-          "is never restarted, not even after its node reboots or is replaced. To restart it, set restart: on-failure");
+    if (condition != "any" && !text_at(object_at(deploy(), "labels"), kHttpsLabel).empty())
+      project_.remark(name_ + " is public, so it restarts whenever it exits.");
+    if (condition == "none" && text_at(deploy(), "mode") == "global")
+      warn(fmt::format("is global, and is not restarted after its node reboots{}. To restart it, set restart: always",
+                       project_.places.of(name_, "restart")));
     if (condition == "any" && is_awaited)
       warn("restarts whenever it exits, although other services wait for it to complete. Set restart: on-failure");
   }
@@ -272,25 +301,33 @@ class ServiceTranslator {
   Budget& budget_;
 };
 
-// The swarm leader waits for service_healthy, and for migrations.
-void take_dependencies(Project& project, const std::set<std::string>& migrations) {
+// The swarm leader orders a rollout by them.
+void take_dependencies(Project& project) {
   Json order;
-  bool is_ordered = false;
-  std::vector<std::string> unordered;
   for (auto& [name, service] : project.document["services"].items()) {
-    std::vector<std::string> awaited;
     const Json dependencies = take_member(service, "depends_on");
     for (const auto& [other, dependency] : dependencies.items()) {
-      const bool waits_for_health = text_at(dependency, "condition") == "service_healthy";
       order[name][other] = text_at(dependency, "condition");
-      is_ordered = is_ordered || waits_for_health;
-      if (!waits_for_health && !migrations.contains(other) && !migrations.contains(name)) awaited.push_back(other);
+      if (flag_at(dependency, "restart"))
+        project.warnings.push_back(fmt::format(
+            "{0} is not restarted when only {1} changes{2}. If it does not connect again by itself, run \"terrace apps "
+            "restart {3} {0}\" after such a deploy. Otherwise remove restart: true from its depends_on.",
+            name, other, project.places.of(name, "depends_on", other), project.name));
     }
-    if (!awaited.empty()) unordered.push_back(fmt::format("{} starts without waiting for {}", name, joined(awaited)));
+    for (const Json& link : list_at(service, "links"))
+      order[name].emplace(split(link.get<std::string>() + ":", ':')[0], "service_started");
   }
-  if (is_ordered) project.document[kOrderKey] = std::move(order);
-  if (!unordered.empty())
-    project.remark(joined(unordered, "; ") + ". To wait, set condition: service_healthy in depends_on.");
+  if (!order.is_null()) project.document[kOrderKey] = std::move(order);
+}
+
+void note_reserved_memory(Project& project) {
+  for (const auto& [name, service] : project.document["services"].items()) {
+    const Json& reserved = object_at(object_at(object_at(service, "deploy"), "resources"), "reservations");
+    const int64_t bytes = parse_bytes(text_at(reserved, "memory")).value_or(0);
+    if (bytes >= kSmallestWorkerBytes)
+      project.remark(fmt::format("{} reserves {} MiB, so it needs larger workers than the default t3.micro with 1 GiB.",
+                                 name, bytes >> 20));
+  }
 }
 
 }  // namespace
@@ -309,12 +346,12 @@ void translate_services(Project& project, Budget& budget) {
       if (text_at(dependency, "condition") == "service_completed_successfully") awaited.insert(other);
     }
   }
-  std::set<std::string> migrations;
-  project.problems.attempt([&] { migrations = mark_runs(project, awaited, budget); });
-  take_dependencies(project, migrations);
+  project.problems.attempt([&] { mark_runs(project, awaited, budget); });
+  take_dependencies(project);
   for_each_service(project, [&](const std::string& name, Json& service) {
     ServiceTranslator(project, name, service, budget).translate(awaited.contains(name));
   });
+  note_reserved_memory(project);
 }
 
 }  // namespace terrace::compose

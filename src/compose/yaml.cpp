@@ -48,6 +48,7 @@ class Builder final : public YAML::EventHandler {
   Builder(bool reads_tags, Budget& budget) : reads_tags_(reads_tags), budget_(budget) {}
 
   Json root;
+  std::vector<SettingLine> lines;
   YAML::Mark start;
   std::optional<YAML::Mark> last_quote;  // if the last scalar may be in quotes
 
@@ -63,6 +64,7 @@ class Builder final : public YAML::EventHandler {
     last_quote = tag == "?" ? std::nullopt : std::optional(mark);
     // yaml-cpp writes the escapes \_ and \N as single bytes.
     if (to_utf8(text) != text) reject(mark, "the text is not UTF-8. Write \\u00A0 for \\_, and \\u0085 for \\N");
+    note_line(mark, text);
     const bool is_null = tag == "tag:yaml.org,2002:null" || (tag == "!override" && (text == "null" || text == "~"));
     finish(mark, tag, anchor, is_null ? Json() : tag == "?" ? plain_scalar(text) : Json(text), 1);
   }
@@ -98,6 +100,13 @@ class Builder final : public YAML::EventHandler {
     size_t count;
   };
 
+  // Only for the settings that warnings point to.
+  void note_line(const YAML::Mark& mark, const std::string& text) {
+    if (frames_.size() < 3 || frames_[0].key != "services") return;
+    const std::string key = frames_[2].key.value_or(text);
+    if (key == "volumes" || key == "ports" || key == "deploy" || key == "depends_on" || key == "restart")
+      lines.push_back({frames_[1].key.value_or(""), key, text, mark.line + 1});
+  }
   void begin(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, Json value) {
     if (frames_.size() >= kMaxDepth) reject(mark, fmt::format("values are nested more than {} levels deep", kMaxDepth));
     frames_.push_back({mark, tag, anchor, std::move(value)});
@@ -219,7 +228,8 @@ bool ends_in_open_quote(const std::string& text) {
   return false;
 }
 
-Result<std::vector<Json>, std::string> parse_documents(const std::string& text, bool reads_tags, Budget& budget) {
+Result<std::vector<YamlDocument>, std::string> parse_documents(const std::string& text, bool reads_tags,
+                                                               Budget& budget) {
   if (text.size() > kMaxYamlBytes)
     return Failure{fmt::format("the file has {} bytes, and the limit is {}", text.size(), kMaxYamlBytes)};
   budget.spend(text.size());
@@ -235,7 +245,7 @@ Result<std::vector<Json>, std::string> parse_documents(const std::string& text, 
     if (ends_by_returns) std::replace(plain.begin(), plain.end(), '\r', '\n');
     std::istringstream stream(plain);
     YAML::Parser parser(stream);
-    std::vector<Json> documents;
+    std::vector<YamlDocument> documents;
     std::optional<YAML::Mark> last_quote;
     for (int previous = -1;;) {
       Builder builder(reads_tags, budget);
@@ -243,7 +253,7 @@ Result<std::vector<Json>, std::string> parse_documents(const std::string& text, 
       last_quote = builder.last_quote;
       // At a stray comma, yaml-cpp returns empty documents for ever.
       if (std::exchange(previous, builder.start.pos) == builder.start.pos) reject(builder.start, "unexpected text");
-      documents.push_back(std::move(builder.root));
+      documents.push_back({std::move(builder.root), nullptr, std::move(builder.lines)});
     }
     if (last_quote && ends_in_open_quote(plain)) reject(*last_quote, "the quote is not closed");
     return documents;
@@ -257,22 +267,18 @@ Result<std::vector<Json>, std::string> parse_documents(const std::string& text, 
 }  // namespace
 
 Result<std::vector<YamlDocument>, std::string> read_yaml_documents(const std::string& text, Budget& budget) {
-  Result<std::vector<Json>, std::string> parsed = parse_documents(text, true, budget);
-  if (!parsed.ok()) return Failure{parsed.error()};
-  std::vector<YamlDocument> documents;
-  for (Json& value : *parsed) {
-    if (value.is_null()) continue;
-    Json reset = take_tags(value);
-    documents.push_back({std::move(value), std::move(reset)});
-  }
+  Result<std::vector<YamlDocument>, std::string> documents = parse_documents(text, true, budget);
+  if (!documents.ok()) return documents;
+  std::erase_if(*documents, [](const YamlDocument& each) { return each.value.is_null(); });
+  for (YamlDocument& each : *documents) each.reset = take_tags(each.value);
   return documents;
 }
 
 Result<Json, std::string> read_plain_yaml(const std::string& text, Budget& budget) {
-  Result<std::vector<Json>, std::string> parsed = parse_documents(text, false, budget);
+  Result<std::vector<YamlDocument>, std::string> parsed = parse_documents(text, false, budget);
   if (!parsed.ok()) return Failure{parsed.error()};
   if (parsed->size() > 1) return Failure{std::string("there is more than one YAML document in the file")};
-  return parsed->empty() ? Json() : std::move(parsed->front());
+  return parsed->empty() ? Json() : std::move(parsed->front().value);
 }
 
 }  // namespace terrace::compose

@@ -14,9 +14,18 @@ namespace terrace::compose {
 
 inline constexpr size_t kMaxYamlBytes = 1U << 20U;
 
+// A key or a value within a service, and its line.
+struct SettingLine {
+  std::string service;
+  std::string key;  // of the service, such as "volumes"
+  std::string text;
+  int line = 0;
+};
+
 struct YamlDocument {
   nlohmann::json value;  // a whole number is an integer if it has no quotes and no leading zero
   nlohmann::json reset;  // has `true` at the path of each !reset and !override
+  std::vector<SettingLine> lines = {};
 };
 
 // Parses a file and expands its aliases and merge keys. The error has the location: "line 3, column 5: ...". Throws

@@ -19,7 +19,7 @@ inline constexpr const char* kAnonymousLabel = "com.docker.volume.anonymous";
 // Labels of an application's services.
 inline constexpr const char* kVersionLabel = "terrace.version";
 inline constexpr const char* kDeployLabel = "terrace.deploy";
-inline constexpr const char* kFingerprintLabel = "terrace.fingerprint";  // only with local volumes
+inline constexpr const char* kFingerprintLabel = "terrace.fingerprint";  // only if a deploy may spare the service
 inline constexpr const char* kLoginLabel = "terrace.login";              // the id of its registry login
 // What the registry said in place of serving the service's image.
 inline constexpr const char* kRegistryErrorLabel = "terrace.registry-error";
@@ -33,6 +33,17 @@ inline constexpr const char* kIdleLabel = "terrace.idle";
 inline constexpr const char* kHeldLabel = "terrace.held";
 // The port of the lock of a service with data, or 0 if its tasks may share a node.
 inline constexpr const char* kLockLabel = "terrace.lock";
+// Marks a service whose tasks Docker may give up. The leader starts them again, unless they have ended by themselves.
+inline constexpr const char* kSupervisedLabel = "terrace.supervised";
+inline constexpr const char* kStatedRestart = "stated";  // its value if the file has `restart`
+inline constexpr const char* kDefaultRestart = "default";
+// The replicas of a supervised service that have all ended by themselves with 0. A deploy that runs it removes the
+// label.
+inline constexpr const char* kDoneLabel = "terrace.done";
+// The TCP ports of a service's `expose`, separated by spaces.
+inline constexpr const char* kExposeLabel = "terrace.expose";
+// How often a migration is run again after it has failed.
+inline constexpr const char* kRetriesLabel = "terrace.retries";
 // A counter that changes a spec. Docker ignores an update to the spec that it is working on.
 inline constexpr const char* kNudgesLabel = "terrace.nudges";
 

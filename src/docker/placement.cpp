@@ -14,17 +14,6 @@ namespace terrace::inline docker {
 
 namespace {
 
-// `block` is an IPv4 address or a CIDR block.
-bool is_in_block(const std::string& address, const std::string& block) {
-  const size_t slash = block.find('/');
-  const int64_t bits = slash == std::string::npos ? 32 : std::strtol(block.c_str() + slash + 1, nullptr, 10);
-  in_addr mine{}, first{};
-  if (inet_pton(AF_INET, address.c_str(), &mine) != 1 || bits < 0 || bits > 32 ||
-      inet_pton(AF_INET, block.substr(0, slash).c_str(), &first) != 1)
-    return false;
-  return uint64_t{ntohl(mine.s_addr ^ first.s_addr)} >> (32 - bits) == 0;
-}
-
 // Returns nullopt for an unknown key. Only the name of a label is case-sensitive.
 std::optional<std::string> attribute_of(const SwarmNode& node, const std::string& key) {
   const std::string lower = ascii_lower(key);
@@ -55,6 +44,16 @@ bool holds(const std::string& constraint, const SwarmNode& node) {
 }
 
 }  // namespace
+
+bool is_in_block(const std::string& address, const std::string& block) {
+  const size_t slash = block.find('/');
+  const int64_t bits = slash == std::string::npos ? 32 : std::strtol(block.c_str() + slash + 1, nullptr, 10);
+  in_addr mine{}, first{};
+  if (inet_pton(AF_INET, address.c_str(), &mine) != 1 || bits < 0 || bits > 32 ||
+      inet_pton(AF_INET, block.substr(0, slash).c_str(), &first) != 1)
+    return false;
+  return uint64_t{ntohl(mine.s_addr ^ first.s_addr)} >> (32 - bits) == 0;
+}
 
 bool satisfies(const SwarmNode& node, const std::vector<std::string>& constraints) {
   return std::ranges::all_of(constraints, [&](const std::string& each) { return holds(each, node); });

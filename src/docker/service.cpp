@@ -64,6 +64,8 @@ Service parse_service_spec(const Json& spec) {
   if (order == "stop-first") service.update.order = UpdateOrder::kStopFirst;
   if (order == "start-first") service.update.order = UpdateOrder::kStartFirst;
   service.update.monitor = std::chrono::nanoseconds(number_at(update, "Monitor"));
+  const Json ratio = update.value("MaxFailureRatio", Json());
+  service.update.allows_failures = text_at(update, "FailureAction") == "continue" || (ratio.is_number() && ratio > 0);
   return service;
 }
 

@@ -32,6 +32,7 @@ struct ServiceUpdate {
   UpdateState state = UpdateState::kNone;
   std::string message = {};
   std::optional<Duration> started = {};
+  bool allows_failures = false;  // by failure_action: continue, or by max_failure_ratio
 
   // Returns whether no update is in progress or has failed.
   bool is_done() const { return state == UpdateState::kNone || state == UpdateState::kCompleted; }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,15 @@ enum class TaskState : uint8_t {
 // Returns Docker's word, such as "running".
 const char* state_word(TaskState state);
 
+// Who has ended a task, as its node tells.
+enum class Ender : uint8_t {
+  kNotTold,
+  kItself,
+  kDocker,    // or its node
+  kUnsure,    // its node can't tell
+  kOldAgent,  // its node's agent never tells
+};
+
 struct TaskAddress {
   std::string network = {};  // its name
   std::string address = {};  // without the prefix length
@@ -55,6 +65,10 @@ struct SwarmTask {
   uint64_t exit_code = 0;
   uint64_t job_iteration = 0;
   std::vector<TaskAddress> addresses = {};
+  // Docker does not list the rest. The leader adds it from the report of the task's node.
+  Ender ender = Ender::kNotTold;
+  std::set<int> open_ports = {};
+  bool is_ready = false;  // its image has a health check, or exposes one of those ports
 
   // Returns whether the task runs or is about to.
   bool should_run() const;

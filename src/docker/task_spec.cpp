@@ -89,6 +89,7 @@ TaskSpec parse_task_spec(const Json& object) {
   if (condition == "none") spec.restart = RestartCondition::kNone;
   if (condition == "on-failure") spec.restart = RestartCondition::kOnFailure;
   spec.max_attempts = number_at(policy, "MaxAttempts");
+  spec.has_restart_policy = !condition.empty();
   return spec;
 }
 

@@ -58,6 +58,7 @@ struct TaskSpec {
   std::set<std::string> networks = {};  // ids
   RestartCondition restart = RestartCondition::kAny;
   uint64_t max_attempts = 0;  // of restarts; 0 is no limit
+  bool has_restart_policy = false;
   bool has_container = false;
   bool has_health_check = false;
 };

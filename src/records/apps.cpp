@@ -37,6 +37,16 @@ void describe_part(Fields& fields, AppRecord& record) {
   record.deploy = record.is_wave ? of_wave : of_stage;
 }
 
+// An older agent keeps this member, too. It is outdated once that agent has taken a step.
+void describe_waits(Fields& fields, AppRecord& record) {
+  int64_t since = record.since;
+  fields.group("order", record.waits.has_value(), [&](Fields& order) {
+    order.always("waits", record.waits);
+    order.always("since", since);
+  });
+  if (since != record.since) record.waits.reset();
+}
+
 }  // namespace
 
 std::string to_string(AppPhase phase) {
@@ -60,6 +70,8 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("architectures", version.architectures);
   fields.optional("registry_errors", version.registry_errors);
   fields.optional("has_run", version.has_run);
+  fields.optional("defaults", version.defaults);
+  fields.optional("ending", version.ending);
 }
 
 void describe(Fields& fields, Maintenance& maintenance) {
@@ -100,6 +112,13 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("project", desired.project);
 }
 
+void describe(Fields& fields, Awaited& awaited) {
+  fields.optional("started", awaited.started);
+  fields.optional("running", awaited.running);
+  fields.optional("healthy", awaited.healthy);
+  fields.optional("completed", awaited.completed);
+}
+
 void describe(Fields& fields, AppRecord& record) {
   fields.layout = Layout::kBare;
   fields.required("request", record.request);
@@ -125,7 +144,9 @@ void describe(Fields& fields, AppRecord& record) {
   fields.optional("kept_secrets", record.kept_secrets);
   fields.optional("fingerprints", record.fingerprints);
   fields.optional("excused", record.excused);
+  fields.optional("changed", record.changed);
   describe_part(fields, record);
+  describe_waits(fields, record);
 }
 
 void describe(Fields& fields, AppRecords& records) {

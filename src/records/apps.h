@@ -39,6 +39,9 @@ struct AppVersion {
   std::optional<ImageArchitectures> architectures = {};     // the same
   std::map<std::string, std::string> registry_errors = {};  // of the last look-up, by service
   std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if older programs stored it
+  // The swarm leader sets these two with the images. See app/versions/defaults.h.
+  std::set<std::string> defaults = {};  // the services that get the defaults
+  std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
 };
 
 inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer
@@ -110,9 +113,19 @@ inline bool is_settled(AppPhase phase, bool has_services) {
   return phase == AppPhase::kFailed || (has_ended(phase) && has_services);
 }
 
-// The steps of a deploy with migrations: the services that they need are deployed, the migrations run, and then the
-// whole version is deployed. Every other rollout has only the last.
+// Where a deploy with migrations stands: some wait for their dependencies, some run, or all have succeeded. Every other
+// rollout has only kWhole.
 enum class AppStage : uint8_t { kWhole, kDependencies, kMigrations };
+
+// The services that another one waits for, by what they must have reached.
+struct Awaited {
+  std::set<std::string> started = {};  // it runs, or has had its time to become healthy
+  std::set<std::string> running = {};
+  std::set<std::string> healthy = {};  // it has run for its `monitor`
+  std::set<std::string> completed = {};
+  bool operator==(const Awaited&) const = default;
+};
+using Waits = std::map<std::string, Awaited>;  // by service
 
 // The progress of an application's rollout.
 struct AppRecord {
@@ -138,8 +151,10 @@ struct AppRecord {
   int64_t retries = 0;                 // of a rollout to `good` that has failed
   bool is_requested = false;           // this rollout is the first for `request`
   std::set<std::string> missing_volumes = {};  // `failed` was refused, because it would have found these empty
-  // `services` are only those that others of this stage wait for. The others follow once these run.
-  bool is_wave = false;
+  bool is_wave = false;                        // `services` lacks some that are still in `waits`
+  // The services and migrations that may not start yet. nullopt until the rollout's first part is in Docker.
+  std::optional<Waits> waits = {};
+  std::set<std::string> changed = {};  // the services that have changed since the last success
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;
@@ -156,6 +171,7 @@ struct Notification {
 void describe(Fields& fields, AppVersion& version);
 void describe(Fields& fields, ProjectOrigin& origin);
 void describe(Fields& fields, DesiredApp& desired);
+void describe(Fields& fields, Awaited& awaited);
 void describe(Fields& fields, AppRecord& record);
 void describe(Fields& fields, AppRecords& records);
 void describe(Fields& fields, Notification& notification);

@@ -87,6 +87,7 @@ void describe(Fields& fields, ServiceView& service) {
   fields.optional("has_volumes", service.has_volumes);
   fields.optional("commands", service.commands);
   fields.optional("separate_volumes", service.separate_volumes);
+  fields.optional("registry_error", service.registry_error);
   if (fields.is_reading()) service.timeout = kRunTimeout;
   if (fields.is_reading() || service.watch > Duration{0}) fields.always("watch", AsSeconds{service.watch});
   if (fields.is_reading() || service.phase == ServicePhase::kIdle) fields.always("timeout", AsSeconds{service.timeout});

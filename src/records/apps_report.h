@@ -71,11 +71,17 @@ struct ServiceView {
   bool has_volumes = false;                     // local ones, so that its old task stops before a new one starts
   std::map<std::string, std::string> commands;  // that settle some of the warnings, by code
   std::set<std::string> separate_volumes;       // of which its replicas would each get a copy
+  std::string registry_error;                   // of the deploy that has kept its digest, or has found none
   // The report leaves out the rest.
   std::optional<CrashLoop> crash_loop;  // the latest, however old
   std::string last_error;               // of a task of this version
   Duration started{0};                  // when its newest running task did
   bool has_health_check = false;
+  bool is_up = false;                  // all tasks run as its last update wants, however briefly
+  bool has_crashed = false;            // a task of its last update has, and its update_config does not allow that
+  std::optional<Duration> tried = {};  // when a container has begun that does not run yet; 0 if one has exited
+  Duration watched_until{0};           // a deploy that has changed it can't succeed earlier
+  uint64_t retries = 0;                // of a migration
   bool operator==(const ServiceView&) const = default;
 };
 
@@ -91,6 +97,8 @@ inline constexpr const char* kOneNode = "one_node";          // has all replicas
 inline constexpr const char* kVolumeSplit = "volume_split";  // its services have different copies
 inline constexpr const char* kUnplaced = "unplaced";         // no node has or takes its volumes
 inline constexpr const char* kImageVolume = "image_volume";  // an image's own VOLUME has files
+inline constexpr const char* kRepeats = "repeats";           // it has no `restart`, ends with 0, and is restarted
+inline constexpr const char* kOneAddress = "one_address";    // it is public, and listens on one of its addresses
 }  // namespace warning_code
 
 struct AppReport {
@@ -135,6 +143,7 @@ inline constexpr const char* kMaintenance = "maintenance";
 inline constexpr const char* kRequestLogs = "request_logs";
 inline constexpr const char* kVolumeCopies = "volume_copies";        // it places volumes, and knows their single copies
 inline constexpr const char* kHealthyOrder = "healthy_order";        // depends_on with service_healthy
+inline constexpr const char* kComposeRules = "compose_rules";        // each depends_on, and services that end
 inline constexpr const char* kImport = "import";                     // DataRequest::imported
 inline constexpr const char* kFolderVolumes = "folder_volumes";      // it erases no folder through a volume's name
 inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it

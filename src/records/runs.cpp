@@ -46,6 +46,7 @@ void describe(Fields& fields, BookedRun& booked) {
   fields.always("timeout", run.timeout);
   fields.always("attempts", run.attempts);
   fields.optional("undone", run.is_undone);
+  fields.optional("retries", run.retries);
   if (run.is_active()) fields.always("command", run.command);
 }
 

@@ -31,8 +31,11 @@ struct Run {
   std::optional<int> exit_code = {};
   std::string why = {};
   bool is_undone = false;  // a migration whose data was restored or created anew since
+  uint64_t retries = 0;    // that a migration has left after this run
   bool operator==(const Run&) const = default;
 
+  // Returns whether it is a failed migration that gets another run.
+  bool is_retried() const { return state == RunState::kFailed && exit_code.has_value() && retries > 0; }
   bool is_active() const { return state == RunState::kPending || state == RunState::kRunning; }
   std::string name() const { return app + "_run_" + id; }  // of its service in Docker
 };

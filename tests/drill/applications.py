@@ -62,7 +62,7 @@ def notes(version: str, broken: str = "") -> Compose:
             "image": IMAGE,
             "command": ["busybox", "sh", "-c", STORE],
             "volumes": ["data:/data"],
-            "deploy": {"endpoint_mode": "dnsrr"},
+            "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
         },
     }
     secrets = {key: {"external": True} for key in ("database_url", "key")}

@@ -57,10 +57,10 @@ CHECKS = {
 }
 
 
-def save_image(path: pathlib.Path) -> pathlib.Path:
-    """Writes the image writers:1, with this machine's programs."""
+def save_image(path: pathlib.Path, *more: str) -> pathlib.Path:
+    """Writes the image writers:1, with this machine's programs, and with `more` of them."""
     programs = [str(shutil.which("sqlite3")), *(f"{POSTGRES}/bin/{each}" for each in ("postgres", "initdb", "psql"))]
-    programs += [f"{POSTGRES}/lib/{each}.so" for each in ("plpgsql", "dict_snowball", "amcheck")]
+    programs += [f"{POSTGRES}/lib/{each}.so" for each in ("plpgsql", "dict_snowball", "amcheck")] + list(more)
     libraries = {each for each in subprocess.check_output(["ldd", *programs], text=True).split() if each[0] == "/"}
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w", dereference=True) as layer:
@@ -90,7 +90,7 @@ class Writers:
         common = {
             "image": "writers:1",
             "environment": {"LISTENER": self.lab.nodes()["etcd-1"]["address"], "APP": "{{.Service.Name}}"},
-            "deploy": {"endpoint_mode": "dnsrr"},
+            "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
             "stop_signal": "SIGKILL",
         }
         services = {name: common | {"command": ["sh", f"/{name}"], "volumes": [f"{name}:/data"]} for name in DATABASES}

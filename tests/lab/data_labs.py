@@ -10,7 +10,8 @@ import swarm
 from polling import until
 from swarm_apps import AppsCase
 
-PLAIN = {"stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr"}}
+# Without a monitor, a deploy would watch it for 20 seconds.
+PLAIN = {"stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}}
 # Notes each start in its volume.
 DATABASE = PLAIN | {"image": "box:1", "command": ["sh", "-c", "echo start >>/data/starts; sleep 9999"]}
 
@@ -56,7 +57,7 @@ class KeepingData(DataCase):
 
     def neither_rebalancing_nor_the_automatic_size_takes_a_volume(self) -> None:
         small = {"resources": {"reservations": {"memory": "64M"}}, "replicas": 2}
-        stop_first = {"update_config": {"order": "stop-first"}}
+        stop_first = {"update_config": {"order": "stop-first", "monitor": "5s"}}
         database = with_deploy(DATABASE | {"volumes": ["data:/data"]}, **small, **stop_first)
         web = with_deploy(DATABASE | {"tmpfs": ["/data"]}, **small, **stop_first)
         self.deploy("wiki", {"db": database, "web": web}, volumes={"data": {}})

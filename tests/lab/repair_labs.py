@@ -17,7 +17,7 @@ DATABASE = {
             "image": "db:1",
             "command": ["httpd", "-f", "-p", "8080"],
             "volumes": ["rows:/rows"],
-            "deploy": {"endpoint_mode": "dnsrr"},
+            "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
         }
     },
     "volumes": {"rows": {}},

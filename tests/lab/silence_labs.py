@@ -18,7 +18,7 @@ WRITER = {
     "image": "box:1",
     "command": ["sh", "-c", "echo start >>/data/log; trap 'sleep 8; echo end >>/data/log' TERM; sleep 9999 & wait"],
     "stop_grace_period": "1m",
-    "deploy": {"endpoint_mode": "dnsrr"},
+    "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
 }
 WRITERS = {
     "plain": WRITER,

@@ -7,7 +7,7 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
-  Cloned FromSource Drill)
+  Cloned FromSource ComposeUp Drill)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
@@ -16,9 +16,9 @@ set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repair
 # These start last, so that no long case runs alone at the end.
 set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
-set(idle_classes Silence KeepingData BadUpdate)
+set(idle_classes Silence KeepingData BadUpdate ComposeUp)
 # These emulate processors, and take two slots.
-set(qemu_classes Machines SharedVolumes)
+set(qemu_classes Machines SharedVolumes VirtualAddresses)
 
 # lab_test(CLASS[.CASE] SCRIPT [ARGUMENT...])
 function(lab_test case)

@@ -155,7 +155,7 @@ class DatabaseCase(UpgradeCase):
         folder = pathlib.Path(self.one.folder.name, "db")
         folder.mkdir(exist_ok=True)
         service = {"image": "web:1", "command": ["httpd", "-f"], "volumes": ["data:/data"], "stop_signal": "SIGKILL"}
-        service |= {"deploy": {"endpoint_mode": "dnsrr"}, **settings}
+        service |= {"deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}, **settings}
         (folder / "compose.yaml").write_text(json.dumps({"services": {"db": service}, "volumes": {"data": {}}}))
         self.one.run("exec", program, "apps", "deploy", str(folder))
 
@@ -235,7 +235,7 @@ class FromTheLastRelease(BackupsCase):
             "stop_signal": "SIGKILL",
             "environment": {"WORD": "secret://word"},
             "depends_on": {"web": {"condition": "service_healthy"}},
-            "deploy": {"endpoint_mode": "dnsrr"},
+            "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
         }
         compose |= {"secrets": {"word": {"file": "word.txt"}}, "configs": {"note": {"content": "a note"}}}
         (folder / "word.txt").write_text("open sesame")

@@ -79,7 +79,7 @@ class SharingVolumes(BackupCase):
         """The service starts only with the password that its volume has."""
         script = "cd /db; [ -e word ] || cp /run/secrets/word .; cmp word /run/secrets/word && exec httpd -f"
         db = {"image": "shop:1", "command": ["sh", "-c", script], "volumes": ["db:/db", "other:/other"]}
-        db |= {"secrets": ["word"], "stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr"}}
+        db |= {"secrets": ["word"], "stop_signal": "SIGKILL", "expose": [80], "deploy": {"endpoint_mode": "dnsrr"}}
         compose = {"services": {"db": db}, "volumes": {"db": {}, "other": {}}, "secrets": {"word": {"external": True}}}
 
         def in_task(script: str) -> str:

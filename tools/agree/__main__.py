@@ -3,6 +3,7 @@
 usage: agree [-record | -recorded | -states | -sample | -older] [TYPE... | platform]
        agree lives [COUNT]   compares with Terraform on random configurations; see agree lives -h
        agree compose [COUNT] compares with docker compose on random projects; see agree compose -h
+       agree up [COUNT]      compares how random projects run with docker compose up; see agree up -h
 
 Arguments: each argument of each resource type gets other values, also invalid ones. Both programs must do the same:
 reject the value, do nothing, update the object or replace it.
@@ -101,6 +102,10 @@ def main() -> int:
         return lives.command.main(sys.argv[2:], find_terrace().command)
     if sys.argv[1:2] == ["compose"]:
         return compose.command.main(sys.argv[2:], find_terrace().command)
+    if sys.argv[1:2] == ["up"]:
+        from compose import run_command  # only this needs the lab's harness
+
+        return run_command.main(sys.argv[2:])
     parser = argparse.ArgumentParser(
         prog="agree", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter, usage=argparse.SUPPRESS
     )

@@ -44,6 +44,8 @@ class Admission {
     if (facts_.report != nullptr) TRY(check_agents(*facts_.report));
     if (facts_.report != nullptr) TRY(check_ports_are_free(*facts_.report));
     TRY(check_hosts_are_free());
+    const std::vector<AppProblem> conflicts = address_conflicts(app_, composition_, facts_.running, facts_.taken);
+    if (!conflicts.empty()) return Failure{conflicts.front()};
     if (facts_.https != nullptr) TRY(check_certificate(*facts_.https));
     const auto twice = std::ranges::find_if(facts_.shared, &SharedUse::is_same_service);
     if (twice != facts_.shared.end()) return Failure{twice->problem()};

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "app/admission/taken_addresses.h"
 #include "app/render/listing.h"
 #include "app/render/render.h"
 #include "app/volumes/sharing.h"
@@ -25,6 +26,7 @@ struct AdmissionFacts {
   ImageArchitectures architectures = {};
   std::vector<SwarmNode> nodes = {};
   std::vector<SharedUse> shared = {};  // the data of other applications that it would begin to use
+  TakenAddresses taken = {};
 };
 
 // Returns the problem of the first rule that the version breaks.

@@ -194,6 +194,7 @@ Composition composition_of(const std::string& app, const FileReader& read, Varia
   take_configs(composition, reading);
   take_secrets(composition);
   composition.order = object_at(*parsed, compose::kOrderKey);
+  composition.exposed = object_at(*parsed, compose::kExposeKey);
   return composition;
 }
 

@@ -50,6 +50,14 @@ Json take_api_settings(Json& service) {
   return settings;
 }
 
+std::set<std::string> services_with_api_settings(const Composition& composition) {
+  std::set<std::string> names;
+  for (const auto& [name, written] : object_at(composition.document, "services").items()) {
+    if (Json service = written; !take_api_settings(service).is_null()) names.insert(name);
+  }
+  return names;
+}
+
 Json with_api_settings(Json spec, Json settings) {
   if (settings.is_null()) return spec;
   Json& container = spec["TaskTemplate"]["ContainerSpec"];

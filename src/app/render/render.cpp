@@ -147,7 +147,13 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   label(services, kDeployLabel, rendering.deploy);
   for (const auto& [name, addition] : additions) {
     if (!services.contains(name)) continue;
-    if (addition.labels.contains(kLockLabel))
+    if (addition.is_withheld) {
+      services.erase(name);
+      std::erase(rendering.services, name);
+      rendering.fingerprints.erase(name);
+      continue;
+    }
+    if (addition.labels.contains(kLockLabel) || addition.shows_fingerprint)
       services[name]["deploy"]["labels"][kFingerprintLabel] = rendering.fingerprints.at(name);
     if (addition.spared != rendering.fingerprints.at(name)) continue;
     rendering.spared[name] = {{kVersionLabel, version}, {kDeployLabel, rendering.deploy}};

@@ -35,6 +35,8 @@ struct ServiceAddition {
   std::map<std::string, std::string> labels;
   int lock = 0;             // the port that gives its volumes to one task at a time
   std::string spared = {};  // a fingerprint; if the service still has it, the Compose file leaves the service out
+  bool shows_fingerprint = false;  // in a label, as it does with a lock's label
+  bool is_withheld = false;        // it is no part of this rendering, which has the id of the whole all the same
 };
 using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
 

@@ -20,14 +20,25 @@ std::vector<std::string> migrations_of(const Composition& composition) {
   return names;
 }
 
-Composition only_for_migrations(Composition composition) {
+AppServices with_dependencies(const Composition& composition) {
+  AppServices services = read_services(composition);
+  const std::vector<std::string> migrations = migrations_of(composition);
+  if (!composition.order.empty() || migrations.empty()) return services;
   std::set<std::string> needed;
-  for (const auto& [name, service] : read_services(composition)) {
-    if (!service.labels.contains(compose::kMigrationLabel)) continue;
+  std::string previous;
+  for (const std::string& name : migrations) {
+    AppService& migration = services.at(name);
     needed.insert(name);
-    for (const std::string& other : split(label_text(service.labels, compose::kNeedsLabel), ',')) needed.insert(other);
+    for (const std::string& other : split(label_text(migration.labels, compose::kNeedsLabel), ',')) {
+      if (services.contains(other)) migration.dependencies[*needed.insert(other).first] = Condition::kHealthy;
+    }
+    if (!previous.empty()) migration.dependencies[previous] = Condition::kCompleted;
+    previous = name;
   }
-  return with_services(std::move(composition), needed);
+  for (auto& [name, service] : services) {
+    if (!needed.contains(name)) service.dependencies[previous] = Condition::kCompleted;
+  }
+  return services;
 }
 
 }  // namespace terrace::inline app

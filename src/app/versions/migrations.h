@@ -1,4 +1,4 @@
-// The part of a version that is deployed before the rest: its migrations, and the services that they depend on.
+// The migrations of a version, and what they need.
 #pragma once
 
 #include <string>
@@ -8,10 +8,11 @@
 
 namespace terrace::inline app {
 
-// Returns the migrations of a version in the order in which they run.
+// Returns the migrations of a version. None comes before one that it depends on.
 std::vector<std::string> migrations_of(const Composition& composition);
 
-// Removes all services but the migrations and those that they depend on.
-Composition only_for_migrations(Composition composition);
+// Returns the services with their dependencies. An older command may have stored only the labels of the migrations.
+// Those then run one after the other, and all services that they don't need wait for them.
+AppServices with_dependencies(const Composition& composition);
 
 }  // namespace terrace::inline app

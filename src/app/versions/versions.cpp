@@ -10,11 +10,14 @@ namespace {
 constexpr int kMaxVersionWrites = 5;
 
 bool contradicts(const AppVersion& stored, const AppVersion& next) {
-  return stored.secrets != next.secrets || (stored.images && next.images && stored.images != next.images);
+  const bool runs_alike =
+      stored.images == next.images && stored.defaults == next.defaults && stored.ending == next.ending;
+  return stored.secrets != next.secrets || (stored.images && next.images && !runs_alike);
 }
 
 std::string complete_name(const AppVersion& version) {
-  const nlohmann::json parts{version_of(version.files), version.secrets, version.images.value_or(PinnedImages())};
+  nlohmann::json parts{version_of(version.files), version.secrets, version.images.value_or(PinnedImages())};
+  if (!version.defaults.empty()) parts.insert(parts.end(), {version.defaults, version.ending});
   return short_hash(json_text(parts));
 }
 

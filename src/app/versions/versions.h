@@ -1,5 +1,5 @@
-// The versions of applications in the bucket. A version is named after its files. The same files with other secrets or
-// images are another version, so that a name always stands for exactly what runs.
+// The versions of applications in the bucket. A version is named after its files. The same files with other secrets,
+// images or defaults are another version, so that a name always stands for exactly what runs.
 #pragma once
 
 #include <optional>
@@ -10,6 +10,8 @@
 
 namespace terrace::inline app {
 
+inline constexpr size_t kVersionsKept = 10;  // of an application, besides those in use
+
 struct StoredVersion {
   AppVersion version;
   StoredObject object;
@@ -18,7 +20,7 @@ struct StoredVersion {
 // Returns nullopt if the version is missing or damaged.
 Task<Result<std::optional<StoredVersion>>> read_version(DurableStore& store, std::string app, std::string name);
 
-// Stores a version and returns its name: `name`, unless that has other secrets or images. A stored version that has its
+// Stores a version and returns its name: `name`, unless that would run differently. A stored version that has its
 // images stays as it is if `version` has none yet.
 Task<Result<std::string>> add_version(DurableStore& store, std::string app, std::string name, AppVersion version);
 

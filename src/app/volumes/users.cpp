@@ -63,7 +63,7 @@ VolumeUser user_of(const Service& service, const std::set<std::string>& written)
   user.reserved = service.task.reserved;
   user.ports = host_ports(service);
   user.per_node = max_tasks_per_node(service);
-  user.is_idle = service.labels.contains(kIdleLabel);
+  user.is_idle = service.labels.contains(kIdleLabel) || service.labels.contains(kDoneLabel);
   user.is_colocated = label_text(service.labels, compose::kColocateLabel) == "true";
   return user;
 }
@@ -77,6 +77,7 @@ bool is_named_volume(const std::string& name) {
 }
 
 uint64_t wanted_replicas(const Service& service) {
+  if (service.labels.contains(kDoneLabel)) return 0;
   return service.labels.contains(kStoppedLabel) ? label_number(service.labels, kStoppedLabel)
                                                 : chosen_replicas(service);
 }

@@ -16,7 +16,8 @@ std::vector<ListedEntry> listed_entries(const Values& values) {
   const nlohmann::json listed = found == values.all.end() ? nlohmann::json() : aws::to_json(found->second);
   if (!listed.is_object()) return entries;
   for (const auto& [name, entry] : listed.items())
-    entries.push_back({name, flag_at(entry, "database"), flag_at(entry, "bucket"), !text_at(entry, "github").empty()});
+    entries.push_back({name, flag_at(entry, "database"), flag_at(entry, "bucket"), !text_at(entry, "github").empty(),
+                       flag_at(entry, "host_access")});
   return entries;
 }
 

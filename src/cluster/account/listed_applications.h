@@ -18,6 +18,7 @@ struct ListedEntry {
   bool has_database = false;
   bool has_bucket = false;
   bool has_github = false;
+  bool has_host_access = false;
 };
 std::vector<ListedEntry> listed_entries(const Values& values);
 

@@ -84,14 +84,27 @@ struct WebPort {
   int published = 0;
   int target = 0;
 
-  // A project's own proxy goes first. The load balancer sends plain HTTP.
-  auto rank() const { return std::tuple(target == 443, published != 80, target != 80, published); }
+  // A project's own proxy goes first.
+  auto rank() const { return std::tuple(published == 0, published != 80, target != 80, published); }
 };
 
-bool may_serve_http(const app::AppPort& port) {
-  // Those of SSH, mail, databases, caches and queues.
-  static const std::set<int> kOthers = {22, 25, 465, 587, 1025, 1433, 3306, 5432, 5672, 6379, 9092, 9200, 11211, 27017};
-  return port.protocol == "tcp" && port.target != 0 && !kOthers.contains(port.target);
+// The load balancer sends plain HTTP. Behind a proxy that does HTTPS itself, a port of `expose` counts, too.
+std::vector<WebPort> web_ports(const app::AppPackage& package) {
+  constexpr int kSearchPort = 9200, kTlsPort = 8443;
+  std::vector<WebPort> ports;
+  for (const auto& [name, service] : app::read_services(package.composition)) {
+    if (package.https_proxies.contains(name)) continue;
+    for (const app::AppPort& port : service.ports) {
+      if (port.protocol == "tcp") ports.push_back({name, port.published, port.target});
+    }
+    for (const int port : package.https_proxies.empty() ? std::set<int>() : service.exposed)
+      ports.push_back({name, 0, port});
+  }
+  std::erase_if(ports, [](const WebPort& each) {
+    return each.target == 0 || each.target == kSearchPort || each.target == kTlsPort ||
+           compose::is_port_of_other_protocol(each.target);
+  });
+  return ports;
 }
 
 }  // namespace
@@ -173,21 +186,18 @@ std::optional<std::map<std::string, std::string>> listing_values(Directory& dire
   return values;
 }
 
-std::string propose_public_label(const std::string& app, const app::Composition& composition,
-                                 const std::string& domain) {
-  if (domain.empty() || app::has_public_services(composition)) return {};
-  std::vector<WebPort> ports;
-  for (const auto& [name, service] : app::read_services(composition)) {
-    for (const app::AppPort& port : service.ports) {
-      if (may_serve_http(port)) ports.push_back({name, port.published, port.target});
-    }
-  }
+std::string propose_public_label(const LocalApp& app, const std::string& domain) {
+  if (domain.empty() || app::has_public_services(app.package.composition)) return {};
+  const std::vector<WebPort> ports = web_ports(app.package);
   const WebPort best = ports.empty() ? WebPort{"SERVICE"} : std::ranges::min(ports, {}, &WebPort::rank);
+  const std::set<std::string>& proxies = app.package.https_proxies;
   return fmt::format(
-      "{} has no public address. To give it one, add this to its Compose file, and deploy again:\n"
+      "{} has no public address. {}To give it one, add this to its Compose file, and deploy again:\n"
       "  services:\n    {}:\n      deploy:\n        labels:\n          {}: \"{}.{}:{}\"",
-      app, best.service, compose::kHttpsLabel, app, domain,
-      ports.empty() ? "PORT" : std::to_string(best.target == 443 ? 80 : best.target));
+      app.name,
+      proxies.empty() ? ""
+                      : *proxies.begin() + " seems to do HTTPS itself, so the label belongs on the service behind it. ",
+      best.service, compose::kHttpsLabel, app.name, domain, ports.empty() ? "PORT" : std::to_string(best.target));
 }
 
 }  // namespace terrace::cluster

@@ -36,8 +36,7 @@ std::optional<std::map<std::string, std::string>> listing_values(Directory& dire
                                                                  const MissingListing& missing);
 
 // Returns sentences and lines of YAML that give an application without a public service one, or an empty string.
-std::string propose_public_label(const std::string& app, const app::Composition& composition,
-                                 const std::string& domain);
+std::string propose_public_label(const LocalApp& app, const std::string& domain);
 
 // Returns whether the application needs database_url, and nobody has set it. Without access to SSM, the swarm leader
 // finds out.

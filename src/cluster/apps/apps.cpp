@@ -50,6 +50,14 @@ Status<> check_cluster_name(const std::string& name) {
                 "Set -cluster to the value of cluster_name in cluster.tfvars.");
 }
 
+app::TakenAddresses taken_addresses(const Values& values) {
+  app::TakenAddresses taken{.has_dns_port = values.text("os") == "fedora-coreos"};
+  for (const char* variable : {"vpc_cidr", "container_network"}) {
+    if (const std::string block = values.text(variable); !block.empty()) taken.blocks[block] = variable;
+  }
+  return taken;
+}
+
 const AppReport* find_app(const AppsReport& report, const std::string& app) {
   const auto found = std::ranges::find(report.applications, app, &AppReport::name);
   return found == report.applications.end() ? nullptr : &*found;

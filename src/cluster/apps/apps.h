@@ -32,6 +32,9 @@ Result<T> checked(Result<T, AppProblem> result) {
 // Fails if the value of -cluster can't be a cluster's name.
 Status<> check_cluster_name(const std::string& name);
 
+// Returns the subnets and ports that the nodes use, as far as the values of a cluster's directory tell.
+app::TakenAddresses taken_addresses(const Values& values);
+
 // Returns null if the report lacks the application.
 const AppReport* find_app(const AppsReport& report, const std::string& app);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);

@@ -152,7 +152,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
   return AppRequest{app, id, fmt::format("Rolling back to version {} of {}", chosen->name, app)};
 }
 
-Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes) {
+Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes, Consent consent) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
   for (const auto& [service, count] : changes) {
@@ -162,6 +162,9 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
     const ServiceView& scaled = *TRY(find_service(report, service));
     if (scaled.separate_volumes.empty()) continue;
     if (count > 1U) apps.reporter.caution(compose::separate_copies_warning(service, scaled.separate_volumes));
+    if (count > std::max<uint64_t>(scaled.desired, 1))
+      TRY(consent.ask(apps.reporter, {"Scale", fmt::format("Do you really want to scale {} to {}?", service, *count),
+                                      "A task on another node starts with an empty copy, and gets requests."}));
     if (count > 0U && count < scaled.containers.size())
       apps.reporter.note(service +
                          " keeps its first copies. \"terrace apps volumes\" lists those that are no longer used.");

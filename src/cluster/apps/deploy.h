@@ -25,7 +25,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
 
 // A service without a number gets that of its file again.
 using ScaleChanges = std::map<std::string, std::optional<uint64_t>>;
-Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes);
+Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes, Consent consent);
 
 // Without a `service`, restarts those that keep running and have no local volume.
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service);

@@ -1,6 +1,7 @@
 #include "cluster/apps/deploy_plan.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -19,17 +20,6 @@ namespace {
 constexpr const char* kDatabaseAdvice =
     " For a database on RDS instead, set database = true for the application in cluster.tfvars, and run \"terrace up "
     "rds applications\".";
-
-// Returns nullopt for a version that is missing or damaged.
-Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std::string& app,
-                                                     const std::string& name) {
-  std::optional<app::StoredVersion> stored = TRY(apps.read_version(app, name));
-  if (!stored) return std::optional<DeployedVersion>();
-  Result<app::Composition, AppProblem> composition =
-      app::read_composition(app, stored->version.files, apps.variables(app));
-  if (!composition.ok()) return std::optional<DeployedVersion>();
-  return std::optional(DeployedVersion{std::move(*stored), std::move(*composition)});
-}
 
 void add_mounts(const std::string& app, const app::Composition& composition, compose::EarlierMounts& earlier) {
   for (const auto& [key, volume] : app::read_volumes(app, composition)) earlier.volumes.insert(key);
@@ -92,12 +82,18 @@ class DeployChecks {
   Status<> run() {
     app::AdmissionFacts facts = apps_.admission_facts(report_);
     facts.scales = &scales_;
+    facts.taken = taken_addresses(apps_.cluster.values);
     if (plan_.running) facts.running.push_back(plan_.running->composition);
     facts.shared = TRY(find_shared_data(
         apps_, report_,
         {app_.name, composition_, plan_.running ? &plan_.running->composition : nullptr, app_.secrets}));
     TRY(checked(app::admit(app_.name, composition_, facts)));
     for (const app::SharedUse& each : facts.shared) warn(each.problem().summary + ". " + each.problem().detail);
+    if (apps_.cluster.values.all.empty()) {  // with -cluster, the nodes' system is unknown
+      for (const AppProblem& each :
+           app::address_conflicts(app_.name, composition_, facts.running, {.has_dns_port = true}))
+        warn(each.summary + ". " + each.detail);
+    }
     TRY(check_lost_listing());
     warn_of_old_leader();
     warn_of_separate_copies();
@@ -123,10 +119,17 @@ class DeployChecks {
   void warn(std::string text) { plan_.warn(apps_.reporter, std::move(text)); }
 
   void warn_of_old_leader() {
-    const auto has_order = [](const auto& each) { return !each.second.dependencies.empty(); };
-    if (app::leader_lacks(report_, feature::kHealthyOrder) &&
-        std::ranges::any_of(app::read_services(composition_), has_order))
+    const app::AppServices services = app::read_services(composition_);
+    const auto waits_for = [&](app::Condition condition) {
+      return std::ranges::any_of(services, [&](const auto& each) {
+        return std::ranges::count(each.second.dependencies | std::views::values, condition) > 0;
+      });
+    };
+    if (app::leader_lacks(report_, feature::kHealthyOrder) && waits_for(app::Condition::kHealthy)) {
       warn("The swarm leader's agent is too old to wait for service_healthy. Run \"terrace roll etcd\".");
+    } else if (app::leader_lacks(report_, feature::kComposeRules) && waits_for(app::Condition::kStarted)) {
+      warn("The swarm leader's agent is too old to order services by a plain depends_on. Run \"terrace roll etcd\".");
+    }
     if (!app::leader_lacks(report_, feature::kVolumeCopies)) return;
     const app::VolumeUsers users = app::users_in(composition_, app_.name, {});
     if (app::groups_of(users).size() < users.size())
@@ -210,6 +213,16 @@ class DeployChecks {
 };
 
 }  // namespace
+
+Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std::string& app,
+                                                     const std::string& name) {
+  std::optional<app::StoredVersion> stored = TRY(apps.read_version(app, name));
+  if (!stored) return std::optional<DeployedVersion>();
+  Result<app::Composition, AppProblem> composition =
+      app::read_composition(app, stored->version.files, apps.variables(app));
+  if (!composition.ok()) return std::optional<DeployedVersion>();
+  return std::optional(DeployedVersion{std::move(*stored), std::move(*composition)});
+}
 
 void DeployPlan::warn(Reporter& reporter, std::string text) {
   std::vector<std::string>& warnings = app.package.warnings;

@@ -16,6 +16,9 @@ struct DeployedVersion {
   app::Composition composition;
 };
 
+// Returns nullopt for a version that is missing or damaged.
+Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std::string& app, const std::string& name);
+
 struct DeployPlan {
   LocalApp app;
   std::string folder;

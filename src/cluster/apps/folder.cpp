@@ -234,7 +234,7 @@ void report_warnings(Reporter& reporter, const app::AppPackage& package) {
   for (const std::string& each : package.warnings) {
     if (package.harmless.contains(each)) harmless += "\n  " + each;
   }
-  if (!harmless.empty()) reporter.note("Harmless differences from docker compose:" + harmless);
+  if (!harmless.empty()) reporter.note("Harmless differences from docker compose, and notes:" + harmless);
   for (const std::string& each : package.warnings) {
     if (!package.harmless.contains(each)) reporter.caution(each);
   }

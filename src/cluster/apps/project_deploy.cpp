@@ -10,7 +10,7 @@ namespace {
 std::string label_proposal(const Apps& apps, const DeployPlan& plan) {
   const std::optional<app::StackSettings>& settings = apps.settings();
   if (plan.running || !settings) return {};
-  return propose_public_label(plan.app.name, plan.app.package.composition, settings->https.domain);
+  return propose_public_label(plan.app, settings->https.domain);
 }
 
 std::string next_command(const Apps& apps, const DeployPlan& plan) {
@@ -85,12 +85,6 @@ Result<ProjectDeploy> deploy_project(const Host& host, Processes& processes, App
   if (!done.ok() && !sequence.listed().empty())
     apps.reporter.note(sequence.listed() + " stays listed and confined. The next deploy goes on from there.");
   return done;
-}
-
-Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables) {
-  LocalApp local = TRY(folder.read(folder.new_name(variables), variables));
-  TRY(app::admit(local.name, local.package.composition, {}));
-  return local;
 }
 
 }  // namespace terrace::cluster

@@ -32,7 +32,4 @@ struct ProjectDeploy {
 Result<ProjectDeploy> deploy_project(const Host& host, Processes& processes, Apps& apps, const AppFolder& folder,
                                      const DeployOptions& options);
 
-// Reads a project, and makes those checks of a deploy that need no cluster.
-Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables);
-
 }  // namespace terrace::cluster

@@ -52,6 +52,17 @@ fs::path ProjectFiles::target_of(const std::string& path) const {
   return error ? whole : target;
 }
 
+uint64_t ProjectFiles::size_of(const std::string& path) const {
+  std::error_code error;
+  const uintmax_t size = std::filesystem::file_size(folder_ / path, error);
+  return error ? 0 : size;
+}
+
+std::string ProjectFiles::start_of(const std::string& path) const {
+  constexpr size_t kMaxBytes = 64U << 10U;
+  return start_of_file(absolute_path(path, folder_, home_), kMaxBytes);
+}
+
 compose::Privacy ProjectFiles::privacy_of_place(const std::string& path) const {
   return is_cluster_secret(absolute_path(path, folder_, home_)) ? compose::Privacy::kOfCluster
                                                                 : compose::Privacy::kNone;

@@ -24,6 +24,8 @@ class ProjectFiles final : public compose::LocalFiles {
   compose::LocalPath::Kind kind_of(const std::string& path) override;
   compose::LocalPath look_at(const std::string& path) override;
   bool is_requested(const std::string& path) const override;
+  uint64_t size_of(const std::string& path) const override;
+  std::string start_of(const std::string& path) const override;
   compose::Privacy privacy_of_place(const std::string& path) const override;
   std::string place_outside(const std::string& path) const override;
   compose::LocalContext look_at_context(const std::string& path, const std::string& dockerfile,

@@ -145,8 +145,12 @@ void report_success(Reporter& reporter, const AppReport& app) {
           fmt::format("This version is not pinned to a digest of {}, because the registry did not serve the image "
                       "during the deploy. Each node runs the image that it finds under that tag.",
                       each.image));
+    if (each.digest != "" && !each.registry_error.empty())
+      warnings.insert(fmt::format("{} keeps the digest that it had, because its registry did not answer: {}",
+                                  each.image, each.registry_error));
     using namespace warning_code;
-    for (const char* code : {kNoServers, kClosedPort, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
+    for (const char* code :
+         {kNoServers, kClosedPort, kOneAddress, kRepeats, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
@@ -171,11 +175,12 @@ std::string state_after_failure(const AppReport& app, const std::string& secret)
   return "There is no other version to roll back to, so this version stays deployed.";
 }
 
-// Returns the application's last migration, if the failure of the version came from it.
+// Returns the last run of the migration that has failed the version, or null.
 const Run* failed_migration(const AppReport& app) {
   if (!app.runs) return nullptr;
-  const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(),
-                                 [](const Run& each) { return each.kind == RunKind::kMigration; });
+  const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(), [&](const Run& each) {
+    return each.kind == RunKind::kMigration && app.why.starts_with(fmt::format("the migration {} ", each.service));
+  });
   const bool is_cause = last != app.runs->rend() && last->version == app.failed && !last->is_active() &&
                         last->state != RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
   return is_cause ? &*last : nullptr;

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/apps/deploy_plan.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -17,11 +19,8 @@ using Secrets = std::map<std::string, std::string>;
 // A version that is missing or damaged has none.
 Result<StorageUses> stored_uses(const Apps& apps, const std::string& app, const std::string& version,
                                 const Secrets& secrets = {}) {
-  const std::optional<app::StoredVersion> stored = TRY(apps.read_version(app, version));
-  if (!stored) return StorageUses();
-  const Result<app::Composition, AppProblem> composition =
-      app::read_composition(app, stored->version.files, apps.variables(app));
-  return composition.ok() ? app::storage_uses(app, *composition, secrets) : StorageUses();
+  const std::optional<DeployedVersion> stored = TRY(read_deployed(apps, app, version));
+  return stored ? app::storage_uses(app, stored->composition, secrets) : StorageUses();
 }
 
 StorageUses new_uses(const NextVersion& next, const std::vector<VolumeReport>& copies) {
@@ -86,6 +85,14 @@ Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsRepor
     std::ranges::move(TRY(std::move(stored)), std::back_inserter(others));
   }
   return app::shared_uses(own, others);
+}
+
+Result<bool> has_all_versions(const Apps& apps, const std::string& app) {
+  const std::vector<Apps::Version> versions = TRY(apps.versions(app));
+  for (const Apps::Version& version : versions) {
+    if (!TRY(read_deployed(apps, app, version.name))) return false;
+  }
+  return versions.size() < app::kVersionsKept;
 }
 
 Result<std::optional<StorageUse>> find_stored_volume(const Apps& apps, const std::string& app,

@@ -61,6 +61,8 @@ Status<> check_deletable(const VolumeReport& copy, const std::string& app, bool 
 // names, and an older leader would erase them through this one.
 Result<std::string> staying_files(const Apps& apps, const AppsReport& report, const DataRequest& request) {
   const std::optional<app::StorageUse> use = TRY(find_stored_volume(apps, request.app, request.volume));
+  if (!use && !report.features.contains(feature::kFolderVolumes) && !TRY(has_all_versions(apps, request.app)))
+    return agent_too_old("deleting a volume that no stored version describes");
   if (!use || !use->has_driver) return std::string();
   if (!report.features.contains(feature::kFolderVolumes))
     return agent_too_old("deleting a volume with its own driver or driver_opts");

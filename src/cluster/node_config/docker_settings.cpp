@@ -24,7 +24,7 @@ constexpr const char* kRepeatedFlags =
 // LTS has Docker 26, so what came with 27 counts as 28's.
 constexpr const char* kKeysOfDocker28 = "allow-direct-routing bip6 host-gateway-ips ip-forward-no-drop";
 constexpr const char* kKeysOfDocker29 =
-    "apparmor-profile firewall-backend bridge-accept-fwmark min-api-version nri-opts";
+    "apparmor-profile default-stop-timeout firewall-backend bridge-accept-fwmark min-api-version nri-opts";
 
 bool all_are(const Json& values, Json::value_t type) {
   return std::all_of(values.begin(), values.end(), [&](const Json& each) { return each.type() == type; });
@@ -53,7 +53,7 @@ constexpr std::array kKeyTypes = {
             "max-concurrent-downloads max-concurrent-uploads max-download-attempts mtu network-control-plane-mtu "
             "network-diagnostic-port"},
     KeyType{"a whole number", [](const Json& value) { return value.is_number_integer(); },
-            "cpu-rt-period cpu-rt-runtime shutdown-timeout"},
+            "cpu-rt-period cpu-rt-runtime default-stop-timeout shutdown-timeout"},
     KeyType{"a size such as \"64M\"", [](const Json& value) { return value.is_string(); }, "default-shm-size"},
     KeyType{"a list of strings",
             [](const Json& value) { return value.is_array() && all_are(value, Json::value_t::string); },

@@ -48,6 +48,7 @@ Applications::Applications(const Parts& parts)
       database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
                          parts.settings, join_path(parts.root, "run/docker.sock")}),
       databases_(parts.clock, tasks_, parts.store, database_effects_, parts.log),
+      endings_(parts.docker, observed_, parts.clock, parts.log),
       rebalancer_(parts.docker, observed_, history_, parts.clock, parts.log),
       routes_(parts.docker, observed_, history_, parts.clock, parts.log),
       gossip_(parts.docker, observed_, parts.clock),
@@ -125,6 +126,7 @@ Task<void> Applications::change_applications(bool was_busy) {
   if (runs_.is_loaded() && data_.is_loaded() && stacks_.is_current())
     co_await run_stage("the jobs on data", data_.reconcile(was_busy));
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
+  if (!was_busy) co_await run_stage("the tasks that have ended", endings_.reconcile(data_.held_apps()));
   if (!was_busy && stacks_.is_current())
     co_await run_stage("the applications", deployer_.reconcile(runs, data_.held_apps(), proxies()));
   if (!was_busy && !deployer_.is_busy()) {
@@ -214,9 +216,9 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
-  report.features = {feature::kVerifiedUrls, feature::kHistory,     feature::kRestart,
-                     feature::kMaintenance,  feature::kRequestLogs, feature::kVolumeCopies,
-                     feature::kHealthyOrder, feature::kImport,      feature::kFolderVolumes};
+  report.features = {feature::kVerifiedUrls,  feature::kHistory,      feature::kRestart,      feature::kMaintenance,
+                     feature::kRequestLogs,   feature::kVolumeCopies, feature::kHealthyOrder, feature::kImport,
+                     feature::kFolderVolumes, feature::kComposeRules};
   if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
   report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) {

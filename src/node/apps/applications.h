@@ -13,6 +13,7 @@
 #include "node/apps/image_expiry.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/node_databases.h"
+#include "node/apps/placement/ending_keeper.h"
 #include "node/apps/placement/gossip_watch.h"
 #include "node/apps/placement/rebalancer.h"
 #include "node/apps/placement/route_watch.h"
@@ -101,6 +102,7 @@ class Applications {
   DataKeeper data_;
   NodeDatabases database_effects_;
   DatabaseKeeper databases_;
+  EndingKeeper endings_;
   Rebalancer rebalancer_;
   RouteWatch routes_;
   GossipWatch gossip_;

@@ -5,11 +5,15 @@
 #include "base/json_fields.h"
 #include "docker/labels.h"
 
+#include <algorithm>
+
 namespace terrace::node {
 
 namespace {
 
 constexpr Duration kOpenPortInterval = std::chrono::seconds(30);  // a busy task has many sockets to read
+
+constexpr Duration kStartTime = std::chrono::seconds(25);  // longer than a deploy waits for a port
 
 struct PublicPorts {
   std::string network;
@@ -42,7 +46,8 @@ Task<Result<PortCheck::Listeners>> PortCheck::read_listeners(std::string contain
   if (!ipv4.ok() && ipv4.error().not_found()) co_return Listeners();
   if (!ipv4.ok()) co_return Failure{ipv4.error().message};
   if (!ipv6.ok() && !ipv6.error().not_found()) co_return Failure{ipv6.error().message};
-  co_return Listeners(parse_listeners(*ipv4 + (ipv6.ok() ? *ipv6 : "")));
+  Sockets sockets{object_at(*inspected, "Config"), parse_listeners(*ipv4 + (ipv6.ok() ? *ipv6 : ""))};
+  co_return Listeners(std::move(sockets));
 }
 
 Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration now) {
@@ -52,7 +57,10 @@ Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration n
   }
   Causes causes;
   const std::map<std::string, PublicPorts> services = public_ports(routes);
-  if (services.empty()) co_return causes;
+  if (services.empty()) {
+    one_address_.clear();
+    co_return causes;
+  }
   const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response containers = co_await docker_.get(path);
   if (!containers.ok()) co_return Failure{containers.error().message};
@@ -70,14 +78,43 @@ Task<Result<PortCheck::Causes>> PortCheck::find_closed(Routes routes, Duration n
     if (!*listeners) continue;
     const nlohmann::json& networks = object_at(object_at(container, "NetworkSettings"), "Networks");
     const std::string address = text_at(object_at(networks, service->second.network.c_str()), "IPAddress");
+    one_address_.erase(task);
     for (const int port : service->second.ports) {
-      if (std::string cause = closed_port_cause(**listeners, address, port); !cause.empty())
+      if (std::string cause = closed_port_cause((*listeners)->listening, address, port); !cause.empty())
         causes.emplace(task, std::move(cause));
+      if (!closed_port_cause((*listeners)->listening, "", port).empty()) one_address_.insert(task);
     }
     if (!causes.contains(task)) open.emplace(task, service->second.ports);
   }
   open_ = std::move(open);
+  std::erase_if(one_address_, [&](const std::string& task) { return !open_.contains(task); });
   co_return causes;
+}
+
+Task<Status<>> PortCheck::update_starts(WorkerReport& report, Duration now) {
+  const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
+  const DockerEngine::Response listed = co_await docker_.get(path);
+  if (!listed.ok()) co_return Failure{listed.error().message};
+  std::map<std::string, std::string> containers;  // by task
+  std::set<std::string> tasks;
+  for (const nlohmann::json& container : *listed) {
+    const nlohmann::json& labels = object_at(container, "Labels");
+    if (labels.contains(kRunLabel) || tasks.size() == kMaxReportedTasks) continue;
+    containers[*tasks.insert(text_at(labels, kTaskIdLabel)).first] = text_at(container, "Id");
+  }
+  running_.observe(tasks, now);
+  std::erase_if(report.open_ports, [&](const auto& each) { return !tasks.contains(each.first); });
+  std::erase_if(report.ready, [&](const std::string& task) { return !tasks.contains(task); });
+  for (const auto& [task, container] : containers) {
+    if (report.ready.contains(task) || running_.has_lasted(task, kStartTime, now)) continue;
+    const Result<Listeners> sockets = co_await read_listeners(container);
+    if (!sockets.ok()) co_return Failure{sockets.error()};
+    if (!*sockets) continue;
+    const std::set<int> ports = reachable_ports((*sockets)->listening);
+    if (is_ready_container((*sockets)->settings, ports)) report.ready.insert(task);
+    if (!ports.empty()) report.open_ports[task] = ports;
+  }
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -1,4 +1,4 @@
-// Checks that this worker's tasks listen on the ports that the proxies use.
+// Checks that this worker's tasks listen: public ones on the ports that the proxies use, and new ones at all.
 #pragma once
 
 #include <map>
@@ -11,6 +11,7 @@
 #include "base/file_system.h"
 #include "node/apps/tasks/closed_ports.h"
 #include "node/proxy/routes.h"
+#include "node/runtime/first_seen.h"
 #include "node/swarm/docker_engine.h"
 
 namespace terrace::node {
@@ -23,9 +24,17 @@ class PortCheck {
 
   // `now` is monotonic.
   Task<Result<Causes>> find_closed(Routes routes, Duration now);
+  // As of the last find_closed().
+  const std::set<std::string>& tasks_on_one_address() const { return one_address_; }
+  // Updates the report's `open_ports` and `ready`.
+  Task<Status<>> update_starts(WorkerReport& report, Duration now);
 
  private:
-  using Listeners = std::optional<std::vector<ListeningSocket>>;  // nullopt if the container has just ended
+  struct Sockets {
+    nlohmann::json settings;  // the container's Config
+    std::vector<ListeningSocket> listening;
+  };
+  using Listeners = std::optional<Sockets>;  // nullopt if the container has just ended
 
   Task<Result<Listeners>> read_listeners(std::string container);
 
@@ -33,6 +42,8 @@ class PortCheck {
   FileSystem& files_;
   std::map<std::string, std::set<int>> open_;  // the ports of each task that listens on all of them
   Duration forget_at_{0};                      // when those are checked again
+  std::set<std::string> one_address_;
+  FirstSeen running_;  // tasks
 };
 
 }  // namespace terrace::node

@@ -1,13 +1,9 @@
 #include "node/apps/worker_reporter.h"
 
-#include <fmt/format.h>
-
 #include "base/json_fields.h"
 #include "docker/labels.h"
 #include "node/apps/announcement.h"
-#include "node/apps/tasks/task_causes.h"
 #include "node/runtime/background_task.h"
-#include "node/swarm/machines.h"
 
 namespace terrace::node {
 
@@ -105,8 +101,11 @@ Task<void> WorkerReporter::run() {
   parts_.loop.spawn(watch_load());
   while (true) {
     if (parts_.runs_tasks) {
-      const Status<> read = co_await catch_exceptions(read_exits());
-      warnings_.check("listing the exited tasks", read);
+      const Duration now = parts_.loop.clock().monotonic();
+      const Status<> exits = co_await catch_exceptions(exits_.update(report_, now));
+      warnings_.check("listing the exited tasks", exits);
+      const Status<> starts = co_await catch_exceptions(ports_.update_starts(report_, now));
+      warnings_.check("checking the ports of new tasks", starts);
     }
     if (parts_.proxy != nullptr) {
       const Status<> read = co_await catch_exceptions(read_proxy());
@@ -126,28 +125,7 @@ Task<Status<>> WorkerReporter::read_proxy() {
   const Result<PortCheck::Causes> closed = co_await ports_.find_closed(parts_.proxy->routes(), now);
   if (!closed.ok()) co_return Failure{closed.error()};
   report_.closed_ports = *closed;
-  co_return Status<>();
-}
-
-Task<Status<>> WorkerReporter::read_exits() {
-  std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}, {"status", {"exited"}}});
-  path += fmt::format("&limit={}", kMaxReportedExits);
-  const DockerEngine::Response containers = co_await parts_.docker.get(path);
-  if (!containers.ok()) co_return Failure{containers.error().message};
-  std::map<std::string, std::string> exits;
-  for (const nlohmann::json& container : *containers) {
-    const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
-    if (const auto known = report_.exits.find(task); known != report_.exits.end()) {
-      exits.insert(*known);
-      continue;
-    }
-    path = "/containers/" + text_at(container, "Id") + "/json";
-    const DockerEngine::Response inspected = co_await parts_.docker.get(path);
-    if (!inspected.ok()) continue;  // Docker has just removed it
-    const std::chrono::seconds booted(boot_time(parts_.files, parts_.root));
-    exits[task] = has_ended_with_node(*inspected, booted) ? kEndedWithNode : exit_cause(*inspected);
-  }
-  report_.exits = std::move(exits);
+  report_.one_address = ports_.tasks_on_one_address();
   co_return Status<>();
 }
 

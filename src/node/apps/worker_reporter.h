@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "node/apps/exit_watch.h"
 #include "node/apps/port_check.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/worker_report.h"
@@ -41,7 +42,6 @@ class WorkerReporter {
   Task<void> run();
 
  private:
-  Task<Status<>> read_exits();
   Task<Status<>> read_proxy();
   Task<void> watch_volumes();
   Task<Status<>> measure_volumes();
@@ -55,6 +55,7 @@ class WorkerReporter {
   WorkerReport report_;
   std::vector<Volume> volumes_;  // as last listed
   NodeDisks disks_{parts_.files, parts_.root};
+  ExitWatch exits_{parts_.docker, parts_.files, parts_.root};
   PortCheck ports_{parts_.docker, parts_.files};
   std::map<std::string, TaskSample> samples_;  // the last ones, by task
   std::optional<WorkerReport> written_;

@@ -6,6 +6,7 @@ import contextlib
 import hashlib
 import itertools
 import json
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -137,11 +138,29 @@ class SharedData(unittest.TestCase, reports.Reports):
                 (self.folder / "compose.yaml").write_text(json.dumps(other))
                 self.assertEqual("would share" in self.request("deploy", "-name=staging", str(self.folder)), code == 1)
 
+    def test_a_scale_asks_for_an_empty_copy_only_on_a_terminal(self) -> None:
+        self.run_shop(project({}), {})
+        web = {"name": "web", "state": "running", "tasks": 1, "separate_volumes": ["shop_data"]}
+        shop = {"name": "shop", "state": "running", "version": "v1", "request": "r1", "services": [web]}
+        self.put("apps/status", {"time": reports.ago(0), "applications": [shop]})
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"no\nyes\n")
+        for source, count, code in (terminal, 2, 1), (terminal, 3, 0), (subprocess.DEVNULL, 4, 0):
+            command = [self.terrace.program, "apps", "scale", "-detach", "shop", f"web={count}"]
+            place = {"cwd": self.terrace.directory, "env": self.terrace.environment}
+            done = subprocess.run(command, stdin=source, capture_output=True, timeout=120, check=False, **place)
+            stored = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+            self.assertEqual((done.returncode, stored.get("scales", {})), (code, {} if code else {"web": count}))
+
     def test_an_older_leader_deletes_no_name_of_a_folder(self) -> None:
         delete = "volumes", "delete", "-allow-data-loss"
         self.run_shop(project(FOLDER), {})
         self.request(*delete, "shop_files", expect=1)
         self.request(*delete, "shop_data")
+        self.s3.put_object(Bucket=reports.BUCKET, Key="etcd/apps/versions/shop/v1.json", Body=b"{")
+        self.request(*delete, "shop_files", expect=1)
         self.run_shop(project(FOLDER), {}, "folder_volumes")
         self.assertIn("/srv/shop", self.request(*delete, "shop_files"))
 

@@ -106,6 +106,36 @@ class AppsCase(unittest.TestCase):
         return next(base64.b64decode(each["Data"]).decode() for each in specs if each["Name"] == name)
 
 
+class Order(AppsCase):
+    def tasks(self, service):
+        with self.engine.lock:
+            (own,) = [each["ID"] for each in self.engine.services.values() if each["Spec"]["Name"] == service]
+            return [each["ID"] for each in self.engine.tasks if each["ServiceID"] == own]
+
+    def test_only_changed_services_are_touched_each_after_its_dependency(self):
+        self.until_published()
+        compose = """services:
+          db: {image: "db:1"}
+          web: {image: "web:%d", depends_on: [db]}
+          proxy: {image: "proxy:%d", depends_on: [web]}
+        """
+        self.engine.digests.update({"db:1": "good", "web:1": "good", "web:2": "good", "proxy:1": "good"})
+        self.engine.digests["proxy:2"] = "bad"
+        self.apps("deploy", self.app("shop", compose % (1, 1)))
+        database, submit, steps = self.tasks("shop_db"), self.engine.deploy, []
+
+        def record(name, document):
+            steps.append(sorted(each["image"] for each in document["services"].values()))
+            return submit(name, document)
+
+        self.engine.deploy = record
+        del self.engine.digests["db:1"]
+        self.fails(1, "deploy", self.app("shop", compose % (2, 2)))
+        forward, back = [["db:1@good", "web:2@good"], ["proxy:2@bad"]], [["db:1@good", "web:1@good"], ["proxy:1@good"]]
+        self.assertEqual(steps, forward + back)
+        self.assertEqual(self.tasks("shop_db"), database)
+
+
 class History(AppsCase):
     def entries(self):
         return json.loads(self.apps("history", "-json", "blog"))["entries"]

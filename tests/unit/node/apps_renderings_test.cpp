@@ -14,9 +14,10 @@
 #include "app/admission/image_fit.h"
 #include "app/compat/compose.h"
 #include "app/versions/migrations.h"
-#include "app/versions/waves.h"
 #include "app/volumes/users.h"
 #include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/cron.h"
 #include "node/apps/deploy/lock_ports.h"
 
 namespace terrace::node::renderings_test {
@@ -85,6 +86,46 @@ std::string verdict_of_the_release(const Listing& listing, Rendering rendering) 
   return summary;
 }
 
+using Names = std::set<std::string>;
+
+Composition with_services(Composition composition, const Names& names) {
+  Json& services = composition.document["services"];
+  for (auto each = services.begin(); each != services.end();)
+    each = names.contains(each.key()) ? std::next(each) : services.erase(each);
+  return composition;
+}
+
+// The release also rendered two parts of a version: that for its migrations, and its first wave.
+Names migrations_and_needs(const AppServices& services) {
+  Names needed;
+  for (const auto& [name, service] : services) {
+    if (!service.labels.contains(compose::kMigrationLabel)) continue;
+    needed.insert(name);
+    for (const std::string& other : split(label_text(service.labels, compose::kNeedsLabel), ',')) needed.insert(other);
+  }
+  return needed;
+}
+
+Names first_wave(const AppServices& services) {
+  Names wave, waiting;
+  const auto for_each_edge = [&](const auto& visit) {
+    for (size_t round = 0; round < services.size(); ++round) {
+      for (const auto& [name, service] : services) {
+        for (const auto& [other, condition] : service.dependencies) {
+          if (services.contains(other)) visit(name, other, condition);
+        }
+      }
+    }
+  };
+  for_each_edge([&](const std::string& name, const std::string& other, Condition condition) {
+    if (condition == Condition::kHealthy || waiting.contains(other)) waiting.insert(name);
+  });
+  for_each_edge([&](const std::string& name, const std::string& other, Condition condition) {
+    if (wave.contains(name) || (condition == Condition::kHealthy && !waiting.contains(other))) wave.insert(other);
+  });
+  return wave;
+}
+
 // Returns what the swarm leader makes of a version: its renderings, and what decides on their additions.
 std::string renderings_of(Composition whole, bool is_listed) {
   const Listing listing{
@@ -98,11 +139,9 @@ std::string renderings_of(Composition whole, bool is_listed) {
     text += fmt::format("{} {} {} {} {} {} {} {} {} {}\n", user.name, user.mounts, user.replicas, user.constraints,
                         user.reserved.cpu, user.reserved.memory, user.ports, user.per_node, user.is_idle,
                         user.is_colocated);
-  std::set<std::string> names;
   std::map<std::string, std::set<std::string>> locked;
   const AppServices services = read_services(whole);
   for (const auto& [name, service] : services) {
-    names.insert(name);
     const std::set<std::string> volumes = mounts_in("shop", whole, service).volumes;
     if (!volumes.empty() && !service.is_idle() && can_lock(service, 2, name == "a" ? 2 : 1)) locked[name] = volumes;
   }
@@ -112,7 +151,8 @@ std::string renderings_of(Composition whole, bool is_listed) {
   SecretVersions secrets;
   for (const auto& [key, secret] : whole.secrets) secrets[secret.parameter] = "1";
   text += fmt::format("{}\n", migrations_of(whole));
-  for (const Composition& part : {whole, only_for_migrations(whole), with_services(whole, next_wave(whole, names))}) {
+  for (const Composition& part :
+       {whole, with_services(whole, migrations_and_needs(services)), with_services(whole, first_wave(services))}) {
     const Result<Rendering, AppProblem> rendering = render("shop", "v", part, scales, secrets, additions);
     if (!rendering.ok()) return text + rendering.error().summary;
     text += rendering->compose + json_text(Json{rendering->api_settings, rendering->fingerprints, rendering->configs}) +

@@ -60,8 +60,7 @@ TEST(AppsRuns, MigrationsAndSchedulesHaveNoReplica) {
                                  .value();
   EXPECT_THAT(package.warnings, IsEmpty());
   EXPECT_THAT(migrations_of(package.composition), ElementsAre("schema", "a-seed"));
-  EXPECT_THAT(render("shop", "v1", only_for_migrations(package.composition), {}, {})->services,
-              ElementsAre("a-seed", "db", "schema"));
+  EXPECT_THAT(with_dependencies(package.composition).at("schema").dependencies, ElementsAre(testing::Key("db")));
   const Json services =
       Json::parse(render("shop", "v1", package.composition, {{"report", 2}}, {})->compose)["services"];
   for (const char* name : {"a-seed", "schema", "report"}) EXPECT_EQ(services[name]["deploy"]["replicas"], 0) << name;

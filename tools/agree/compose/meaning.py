@@ -13,6 +13,7 @@ from compose.readers import Document, replaced
 PLAIN = "image user hostname working_dir stop_signal init read_only tty stdin_open oom_score_adj logging".split()
 DURATIONS = {"stop_grace_period", "interval", "timeout", "start_period", "start_interval", "delay", "window", "monitor"}
 SECONDS = {"h": 3600, "m": 60, "s": 1, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}
+MIGRATION_RETRIES = 10  # that terrace gives a plain on-failure
 CONDITIONS = {"no": "none", "always": "any", "unless-stopped": "any"}
 OWN_LABELS = {"terrace.migration", "terrace.needs", "terrace.dns_opt"}
 MOVED = {
@@ -103,6 +104,8 @@ def deployment(service: Document, is_awaited: bool) -> Document:
     if attempts and "condition" not in policy:
         policy.setdefault("max_attempts", int(attempts))
     condition = policy.get("condition") or condition or ("on-failure" if is_awaited else "any")
+    if is_awaited and condition == "on-failure" and policy.get("max_attempts") == MIGRATION_RETRIES:
+        del policy["max_attempts"]
     deploy["restart_policy"] = policy | {"condition": CONDITIONS.get(condition, condition)}
     deploy.get("resources", {}).get("reservations", {}).pop("devices", None)
     if "constraints" in deploy.get("placement", {}):
@@ -130,13 +133,14 @@ def service_meaning(service: Document, is_awaited: bool, configs: Document) -> D
         command, entrypoint = None, command
     environment = {name: value for name, value in service.get("environment", {}).items() if value is not None}
     limits = service.get("ulimits", {})
+    hosts = [each for each in service.get("extra_hosts", []) if not each.endswith(":0.0.0.0")]  # its own names
     found |= {
         "command": command or None,
         "entrypoint": entrypoint or None,
         "environment": replaced(environment, '{{"{{"}}', "{{"),
         "labels": service.get("labels", {}),
         "sysctls": service.get("sysctls", {}),
-        "extra_hosts": sorted({each.replace("=", ":", 1) for each in service.get("extra_hosts", [])}),
+        "extra_hosts": sorted({each.replace("=", ":", 1) for each in hosts}),
         "ports": [] if "host" in networks(service) else sorted(set(ports(service))),
         "mounts": mounts(service),
         "configs": grants(service, "configs", "/", configs),

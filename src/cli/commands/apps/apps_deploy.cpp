@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <charconv>
 #include "app/render/description.h"
+#include "app/versions/defaults.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -9,6 +10,7 @@
 #include "cli/views/line_diff.h"
 #include "cli/views/yaml_text.h"
 #include "cluster/apps/maintenance.h"
+#include "cluster/apps/project_check.h"
 #include "cluster/apps/project_deploy.h"
 #include "modules/git.h"
 
@@ -76,18 +78,28 @@ std::string commit_of(Context& context, const std::string& path) {
   return {};
 }
 
-// Returns the platform's variables. What is unknown without AWS, or outside a cluster directory, is a placeholder.
-Result<Variables> variables_without_aws(cluster::Directory& directory, const std::string& cluster_name) {
+// Returns null with -cluster, or outside a cluster directory.
+Result<const cluster::Values*> values_without_aws(cluster::Directory& directory, const std::string& cluster_name) {
+  if (!cluster_name.empty()) TRY(cluster::check_cluster_name(cluster_name));
+  const cluster::Values* none = nullptr;
+  if (!cluster_name.empty() || !directory.files.exists(cluster::kValuesFile)) return none;
+  TRY(directory.read());
+  return &directory.values();
+}
+
+// Returns the platform's variables. What is unknown without AWS, or without the values, is a placeholder.
+Variables variables_without_aws(const cluster::Values* values, const std::string& cluster_name) {
   constexpr const char* kNoAccount = "000000000000";
   constexpr const char* kNoBucket = "bucket";
-  if (!cluster_name.empty()) TRY(cluster::check_cluster_name(cluster_name));
-  if (!cluster_name.empty() || !directory.files.exists(cluster::kValuesFile))
+  if (values == nullptr)
     return app::platform_variables(cluster_name.empty() ? "cluster" : cluster_name, kNoAccount, "region", kNoBucket);
-  TRY(directory.read());
-  const cluster::Values& values = directory.values();
-  return app::platform_variables(values.name,
-                                 values.allowed_account_ids.size() == 1 ? values.allowed_account_ids[0] : kNoAccount,
-                                 values.region, kNoBucket);
+  return app::platform_variables(values->name,
+                                 values->allowed_account_ids.size() == 1 ? values->allowed_account_ids[0] : kNoAccount,
+                                 values->region, kNoBucket);
+}
+
+nlohmann::json checked_stack(const LocalApp& app) {
+  return app::describe_version(app::with_own_names(app.name, app.package.composition));
 }
 
 std::vector<std::string> stored_secrets(const LocalApp& app) {
@@ -115,7 +127,7 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"harmless", app->package.harmless},
           {"translations", app->package.translations},
           {"builds", builds},
-          {"stack", app::describe_version(app->package.composition)}};
+          {"stack", checked_stack(*app)}};
 }
 
 int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
@@ -129,7 +141,7 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
   context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
   if (!app->secrets.empty())
     context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
-  context.print(yaml_text(app::describe_version(package.composition)));
+  context.print(yaml_text(checked_stack(*app)));
   cluster::report_warnings(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
@@ -207,19 +219,20 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
               "values of secrets. Lists all errors, and exits with 1 if a deploy would refuse its files. It needs no "
-              "cluster and no credentials, so the TERRACE_ variables may have placeholders, and the rules for listed "
-              "applications are not checked.");
+              "cluster and no credentials, so the TERRACE_ variables may have placeholders. Outside the cluster "
+              "directory, a rule that depends on cluster.tfvars is only a warning.");
   folder.add_to(flags);
   flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_query(context, json, [&](cluster::Directory& directory) -> Result<int> {
-    const Variables variables = TRY(variables_without_aws(directory, cluster_name));
+    const cluster::Values* values = TRY(values_without_aws(directory, cluster_name));
+    const Variables variables = variables_without_aws(values, cluster_name);
     SystemProcesses processes(context.network);
     const Result<cluster::AppFolder, AppProblem> opened = folder.open(directory, processes, rest);
     const Result<LocalApp, AppProblem> read =
-        opened.ok() ? cluster::check_project(*opened, variables) : Failure{opened.error()};
+        opened.ok() ? cluster::check_project(*opened, variables, values) : Failure{opened.error()};
     if (!json) return print_check(context, directory.reporter, read);
     context.print(json_text(check_result(read), 2) + "\n");
     return read.ok() ? 0 : 1;
@@ -290,14 +303,17 @@ int apps_rollback_command(Context& context, const Arguments& arguments) {
 int apps_scale_command(Context& context, const Arguments& arguments) {
   Flags flags("apps scale [options] NAME SERVICE=N...",
               "Sets the number of tasks of services, also for later versions. SERVICE=file uses the number in the "
-              "Compose file again.");
+              "Compose file again. On a terminal, it asks before a new task may get an empty copy of a volume.");
   AppsCommand command(context, flags);
+  cluster::Consent consent;
+  consent.add_auto_approve(flags);
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
   const Result<cluster::ScaleChanges> changes = parse_scales(command.rest);
   if (!context.check(changes)) return 1;
+  if (command.json || !context.terminal.input_is_terminal()) consent.auto_approve = true;
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    return command.await(apps, TRY(cluster::scale(apps, command.rest[0], *changes)));
+    return command.await(apps, TRY(cluster::scale(apps, command.rest[0], *changes, consent)));
   });
 }
 

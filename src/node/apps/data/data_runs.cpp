@@ -120,6 +120,7 @@ std::map<std::string, std::string> import_variables(const ImportedData& data) {
 }
 
 Json script_container(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
+  constexpr int kFirstToBeKilled = 1000;
   const DataStep& step = job.step();
   const bool is_postgres = needs_database(step.kind);
   Json container{
@@ -136,6 +137,9 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
   if (book.apps.contains(job.request.app))
     access.environment["DEAD_RUNS"] = joined(book.apps.at(job.request.app).dead_runs, " ");
   for (const auto& [name, value] : access.environment) container["Env"].push_back(name + "=" + value);
+  // If the node runs out of memory, the kernel then kills the backup, and not the application.
+  if (job.request.kind == DataJobKind::kBackup || job.request.kind == DataJobKind::kCheck)
+    container["OomScoreAdj"] = kFirstToBeKilled;
   if (is_postgres) container["CapabilityDrop"] = Json::array({"ALL"});
   if (step.kind == DataStep::kSave) container["Labels"][kPauseLabel] = access.environment["MAX_PAUSE"];
   if (!access.secret_id.empty())

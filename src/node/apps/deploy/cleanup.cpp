@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "app/versions/versions.h"
 #include "aws/to_error.h"
 #include "base/json_fields.h"
 #include "node/apps/state/observed_state.h"
@@ -15,7 +16,6 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr Duration kRemoveTimeout = std::chrono::minutes(1);
-constexpr size_t kVersionsKept = 10;
 
 // Adds the names of a service's configs and secrets, and the ids of its networks.
 void add_used_objects(const Service& service, std::set<std::string>& used) {

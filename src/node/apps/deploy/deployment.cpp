@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <iterator>
 #include <set>
 
 #include "app/admission/admission.h"
@@ -12,7 +13,6 @@
 #include "app/registry/ecr_login.h"
 #include "app/render/api_settings.h"
 #include "app/versions/migrations.h"
-#include "app/versions/waves.h"
 #include "app/volumes/copies.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
@@ -20,13 +20,12 @@
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "docker/placement.h"
-#include "node/apps/deploy/lock_ports.h"
+#include "node/apps/deploy/additions.h"
 #include "node/apps/deploy/step.h"
+#include "node/apps/placement/ending_keeper.h"
 #include "node/apps/registry/images.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/task_causes.h"
-#include "node/apps/tasks/volume_lock.h"
-#include "node/apps/volumes/holds.h"
 
 namespace terrace::node {
 
@@ -141,6 +140,17 @@ Task<Status<DeploymentError>> AppDeployment::add_listing(std::string app, Loaded
   co_return Status<DeploymentError>();
 }
 
+Task<Result<std::map<std::string, ReadVersion>, DeploymentError>> AppDeployment::read_versions(
+    std::string app, std::set<std::string> names) {
+  std::map<std::string, ReadVersion> versions;
+  for (const std::string& name : names) {
+    Result<Loaded, DeploymentError> each = co_await read(app, name);
+    if (!each.ok() && each.error().is_retryable) co_return Failure{each.error()};
+    if (each.ok()) versions[name] = {std::move(each->stored.version), std::move(each->composition)};
+  }
+  co_return versions;
+}
+
 Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, const Loaded& loaded,
                                                            const AppRecord& record) {
   const std::string& version = record.target.version;
@@ -150,17 +160,19 @@ Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, cons
     for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
     running.erase(version);
   }
-  for (const std::string& name : running) {
-    Result<Loaded, DeploymentError> other = co_await read(app, name);
-    if (!other.ok() && other.error().is_retryable) co_return Failure{other.error()};
-    if (other.ok()) facts.running.push_back(std::move(other->composition));
-  }
+  Result<std::map<std::string, ReadVersion>, DeploymentError> others = co_await read_versions(app, running);
+  if (!others.ok()) co_return Failure{others.error()};
+  for (auto& [name, other] : *others) facts.running.push_back(std::move(other.composition));
   // A version that has run must still get a new secret or a new swarm after the domain or the nodes have changed.
   if (version != record.good.version) {
     facts.https = &parts_.stacks.https;
     for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) facts.host_owners[host] = route.app;
     facts.architectures = loaded.stored.version.architectures.value_or(ImageArchitectures());
     facts.nodes = parts_.observed.docker().nodes;
+    // A VPC has at least a /18. Services that have this version already have its networks.
+    if (std::ranges::count(parts_.observed.services(app), version, &ServiceView::version) == 0)
+      facts.taken.blocks = {{parts_.settings.address + "/18", "the addresses around the swarm's leader"},
+                            {parts_.settings.containers, "container_network"}};
   }
   const Status<AppProblem> admitted = admit(app, loaded.composition, facts);
   if (!admitted.ok()) co_return Failure{permanent(admitted.error())};
@@ -173,6 +185,22 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   AppVersion version = std::move(loaded->stored.version);
   version.images.reset();
   version = co_await look_up_images(parts_.docker, version, loaded->composition, loaded->logins, parts_.log);
+  // A new swarm has no services until they are deployed again.
+  std::map<std::string, std::string> names;  // of the versions, by service
+  if (const AppRecord* record = parts_.observed.record(app)) {
+    for (const std::string& service : record->services) names[service] = record->target.version;
+  }
+  for (const ServiceView& each : parts_.observed.services(app)) names[each.name] = each.version;
+  std::set<std::string> distinct;
+  for (const auto& [service, name] : names) distinct.insert(name);
+  const Result<std::map<std::string, ReadVersion>, DeploymentError> earlier = co_await read_versions(app, distinct);
+  if (!earlier.ok()) co_return Failure{earlier.error()};
+  std::map<std::string, const ReadVersion*> running;
+  for (const auto& [service, name] : names) {
+    if (earlier->contains(name)) running[service] = &earlier->at(name);
+  }
+  keep_running_digests(version, loaded->composition, running);
+  choose_defaults(version, loaded->composition, running);
   version.who = desired.who;
   version.time = desired.time;
   Result<std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
@@ -300,13 +328,13 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
   }
 }
 
-// Returns the TaskTemplate of each service whose task Docker has given up, by the service's name.
+// Returns the TaskTemplate of each service whose task is done or given up, by the service's name.
 std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& app) const {
   std::map<std::string, Json> tasks;
   for (const ServiceView& view : parts_.observed.services(app)) {
-    if (view.phase != ServicePhase::kFailed || !view.has_ended_tasks) continue;
+    if ((view.phase != ServicePhase::kFailed && view.phase != ServicePhase::kDone) || !view.has_ended_tasks) continue;
     for (const Service& service : parts_.observed.docker().services) {
-      if (service.full_name == app + "_" + view.name && service.is_replicated())
+      if (service.full_name == app + "_" + view.name && service.is_replicated() && service.replicas > 0)
         tasks[view.name] = service.task_template();
     }
   }
@@ -329,10 +357,11 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
       retiring.push_back(service);
       continue;
     }
+    if (std::ranges::count(rendering.services, service.name) == 0) continue;  // it is withheld
     ports.merge(host_ports(service));
     Json spec = with_api_settings(service.spec, rendering.api_settings[service.name]);
     if (rendering.spared.contains(service.name)) spec["Labels"].update(rendering.spared[service.name]);
-    if (spec["TaskTemplate"] == abandoned[service.name]) force_update(spec);
+    if (!rendering.spared.contains(service.name) && spec["TaskTemplate"] == abandoned[service.name]) run_again(spec);
     if (spec == service.spec) continue;
     path = service.update_path();
     const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));
@@ -358,7 +387,8 @@ Task<Status<DeploymentError>> AppDeployment::deploy_stack(std::string app, Rende
   }
   std::map<std::string, Json> abandoned = abandoned_tasks(app);
   Status<DeploymentError> done;
-  if (written.ok()) done = co_await run_docker(app, folder, services);
+  if (written.ok() && rendering.spared.size() < rendering.services.size())
+    done = co_await run_docker(app, folder, services);
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
@@ -377,66 +407,40 @@ Task<Status<DeploymentError>> AppDeployment::submit(std::string app, const Loade
   co_return co_await deploy_stack(app, std::move(rendering), loaded.logins, service_names(loaded.composition));
 }
 
-ServiceAdditions AppDeployment::additions(const std::string& app, const Loaded& loaded, const Scales& scales) const {
-  const AppServices services = read_services(loaded.composition);
-  const PinnedImages images = loaded.stored.version.images.value_or(PinnedImages());
-  const DockerView& docker = parts_.observed.docker();
-  const VolumeUsers users = users_in(loaded.composition, app, scales);
-  ServiceAdditions all;
-  std::map<std::string, std::set<std::string>> locked;
-  for (const auto& [name, service] : services) {
-    ServiceAddition& addition = all[name];
-    if (images.contains(name)) addition.image = images.at(name);
-    if (const auto& errors = loaded.stored.version.registry_errors; errors.contains(name))
-      addition.labels[kRegistryErrorLabel] = errors.at(name);
-    const std::string login = login_for(loaded.logins, service.image).id;
-    if (!login.empty()) addition.labels[kLoginLabel] = login;
-    const uint64_t replicas = scales.contains(name) ? scales.at(name) : service.replicas;
-    const VolumeUser* user = find_user(users, name);
-    if (user != nullptr) {
-      addition.constraints = {hold_for(*user, parts_.volumes)};
-      addition.labels[kHeldLabel] = "1";
-    }
-    std::set<std::string> volumes = mounts_in(app, loaded.composition, service).volumes;
-    if (volumes.empty() || service.is_idle()) continue;
-    addition.labels[kLockLabel] = "0";
-    const size_t nodes = user == nullptr ? 1 : places_of(*user, parts_.volumes).size();
-    if (can_lock(service, replicas, nodes)) locked[name] = std::move(volumes);
-  }
-  for (const auto& [name, port] : lock_ports(app, services, locked, docker.services)) {
-    all[name].lock = port;
-    all[name].labels[kLockLabel] = std::to_string(port);
-  }
-  for (const Service& service : docker.services) {
-    const auto addition = all.find(service.name);
-    if (addition == all.end() || service.app != app) continue;
-    if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
-    if (addition->second.labels.contains(kLockLabel) && restarts_for_login(service, docker.tasks) &&
-        !held_spec(docker, parts_.volumes, service) && lock_of(service) == addition->second.lock)
-      addition->second.spared = label_text(service.labels, kFingerprintLabel);
-  }
-  return all;
-}
-
-// An automatic rollback has no waves: one service that does not recover must not keep the others on the bad version.
 Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string& app, const Loaded& loaded,
-                                                              const SecretVersions& secrets, AppRecord& record) const {
+                                                              const DesiredApp& desired, const SecretVersions& secrets,
+                                                              AppRecord& record) const {
   const Composition& whole = loaded.composition;
-  record.migrations = migrations_of(whole);
-  if (record.migrations.empty()) record.stage = AppStage::kWhole;
-  const Composition stage = record.stage == AppStage::kWhole ? whole : only_for_migrations(whole);
   const AppTarget& target = record.target;
-  ServiceAdditions added = additions(app, loaded, target.scales);
-  const std::vector<std::string> submitted = record.is_wave ? record.services : std::vector<std::string>();
-  for (const std::string& name : submitted) added[name].spared = record.fingerprints[name];
-  Rendering rendering = TRY(render(app, target.version, stage, target.scales, secrets, added));
-  std::set<std::string> wave;
-  if (record.phase == AppPhase::kDeploying)
-    wave = next_wave(stage, changing_services(record, rendering, parts_.observed.services(app)));
-  record.is_wave = !wave.empty();
-  if (!record.is_wave) return rendering;
-  wave.insert(submitted.begin(), submitted.end());
-  return render(app, target.version, with_services(stage, wave), target.scales, secrets, added);
+  const std::vector<ServiceView> running = parts_.observed.services(app);
+  ServiceAdditions added = additions_for(
+      {app, loaded.stored.version, whole, loaded.logins, record, parts_.observed.docker(), running, parts_.volumes});
+  Waits waits = record.waits.value_or(Waits());
+  std::set<std::string> withheld;
+  if (record.waits) {
+    for (auto& [name, addition] : added) {
+      const bool is_submitted = std::ranges::count(record.services, name) > 0;
+      addition.spared = is_submitted ? record.fingerprints[name] : "";
+      if (!is_submitted && waits.contains(name)) withheld.insert(name);
+    }
+  } else {
+    const Rendering all = TRY(render(app, target.version, whole, target.scales, secrets, added));
+    const RolloutPlan plan = plan_rollout(whole, all, desired, record, running);
+    record.migrations = migrations_of(whole);
+    if (plan.migrations.empty()) record.stage = AppStage::kWhole;
+    waits = plan_waits(with_dependencies(whole), plan);
+    for (const ServiceView& each : running) {
+      if (each.phase == ServicePhase::kDone && plan.changing.contains(each.name)) added[each.name].spared.clear();
+    }
+    std::ranges::copy_if(plan.changing, std::inserter(withheld, withheld.end()),
+                         [&](const std::string& name) { return waits.contains(name); });
+  }
+  for (const std::string& name : withheld) added[name].is_withheld = true;
+  Rendering rendering = TRY(render(app, target.version, whole, target.scales, secrets, added));
+  record.is_wave = !withheld.empty();
+  note_rendering(record, rendering);
+  record.waits = std::move(waits);
+  return rendering;
 }
 
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record) {
@@ -451,6 +455,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }
   CO_TRY(co_await check_rollout(app, *loaded, record));
+  apply_defaults(app, version, loaded->composition);
   CO_TRY(co_await add_listing(app, *loaded, record));
   avoid_unfit_nodes(loaded->composition, *version.architectures, parts_.observed.docker().nodes);
   mark_restarts(loaded->composition, record.target.restarts);
@@ -470,9 +475,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!placed.ok())
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
-  Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, secrets, record);
+  Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, desired, secrets, record);
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
-  note_rendering(record, *rendering);
   CO_TRY(co_await submit(app, *loaded, std::move(*rendering)));
   co_return record;
 }

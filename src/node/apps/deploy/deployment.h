@@ -10,6 +10,7 @@
 #include "app/registry/logins.h"
 #include "app/render/render.h"
 #include "app/stack_settings.h"
+#include "app/versions/defaults.h"
 #include "app/versions/versions.h"
 #include "aws/client.h"
 #include "base/file_system.h"
@@ -42,12 +43,12 @@ class AppDeployment {
   explicit AppDeployment(Parts parts)
       : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}
 
-  // Looks up the tags of the desired version. Returns the name of the version that has their current digests.
+  // Looks up the tags of the desired version, and chooses its defaults. Returns the name of the version that has both.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
   // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
   Task<Status<>> keep_running_images(std::string app, std::string version);
-  // Deploys the record's target, or the part that its migrations or its other services wait for. Returns the record,
-  // updated with the rendering. The services of other versions stay, unless a new service needs their port or volume.
+  // Deploys those services of the record's target that wait for no other. Returns the record, updated with the
+  // rendering. The services of other versions stay, unless a new service needs their port or volume.
   Task<Result<AppRecord, DeploymentError>> deploy(std::string app, DesiredApp desired, AppRecord record);
 
  private:
@@ -63,9 +64,13 @@ class AppDeployment {
   Task<Result<Loaded, DeploymentError>> load(std::string app, std::string version);
   Task<Status<DeploymentError>> check_rollout(std::string app, const Loaded& loaded, const AppRecord& record);
   Task<Status<DeploymentError>> add_listing(std::string app, Loaded& loaded, AppRecord& record);
-  // Sets the record's migrations, stage and wave.
+  // Returns the versions that the application's services have, by name. One that can't be read is left out.
+  Task<Result<std::map<std::string, ReadVersion>, DeploymentError>> read_versions(std::string app,
+                                                                                  std::set<std::string> names);
+  // Notes the rendering in the record. The first part also plans the record's migrations and waits.
   Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
-                                                 const SecretVersions& secrets, AppRecord& record) const;
+                                                 const DesiredApp& desired, const SecretVersions& secrets,
+                                                 AppRecord& record) const;
   Task<Result<std::string, DeploymentError>> secret_value(std::string app, NewSecret secret);
   Task<Status<DeploymentError>> fill_in_variables(std::string app, Rendering& rendering);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);
@@ -81,7 +86,6 @@ class AppDeployment {
   std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
   Task<Status<DeploymentError>> remove_service(Service service, std::string reason);
   std::vector<Service> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
-  ServiceAdditions additions(const std::string& app, const Loaded& loaded, const Scales& scales) const;
 
   Parts parts_;
   SharedFolders shared_;

@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "node/apps/deploy/start_order.h"
+
 namespace terrace::node {
 
 namespace {
@@ -16,6 +18,8 @@ constexpr int64_t kRolloutTimeoutSeconds = 600;
 constexpr Duration kStartWithoutHealthCheck = std::chrono::minutes(1);
 // Docker can take 20 seconds to refuse a proxy a new network. After this, the report warns of the proxy instead.
 constexpr Duration kProxiesTimeout = std::chrono::minutes(1);
+// One service that does not recover must not keep the others on the bad version.
+constexpr int64_t kRollbackWaitSeconds = 120;
 
 AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) {
   record.target = std::move(target);
@@ -23,6 +27,7 @@ AppStep deploy(AppRecord record, AppTarget target, AppPhase phase, int64_t now) 
   record.since = now;
   record.deploy.clear();
   record.is_wave = false;
+  record.waits.reset();
   return {AppMove::kDeploy, std::move(record)};
 }
 
@@ -107,6 +112,8 @@ AppStep succeeded(AppRecord record, int64_t now) {
   const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
   AppPhase phase = AppPhase::kRolledBack;
   record.retries = 0;
+  record.waits.reset();
+  record.changed.clear();
   if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
     phase = AppPhase::kRunning;
     record.good = record.target;
@@ -136,40 +143,114 @@ const ServiceView* unreachable_service(const AppView& view) {
   return found == view.services.end() ? nullptr : &*found;
 }
 
-AppStep watch(const AppView& view) {
+// Returns whether the rollout has changed the service to something that has not run before.
+bool is_on_trial(const AppRecord& record, const ServiceView& service) {
+  return record.phase == AppPhase::kDeploying && record.changed.contains(service.name) &&
+         (record.target.version != record.good.version || !replaced_secrets(record).empty());
+}
+
+// The due migrations of a rollout.
+struct MigrationProgress {
+  bool is_active = false;
+  bool is_complete = false;  // all have succeeded, also those that were not due at first
+  std::string failure = {};
+};
+
+MigrationProgress migration_progress(const AppView& view, const AppRecord& record) {
+  if (record.stage == AppStage::kWhole) return {.is_complete = true};
+  MigrationProgress progress;
+  size_t successes = 0;
+  for (const std::string& name : due_migrations(view.name, record, *view.runs)) {
+    const Run* run = migration_run(*view.runs, view.name, name, record.target.version, record.request);
+    if (run == nullptr || run->is_active() || run->is_retried()) {
+      progress.is_active = true;
+    } else if (run->state == RunState::kSucceeded) {
+      ++successes;
+    } else if (progress.failure.empty()) {
+      progress.failure = fmt::format("the migration {} failed: {}", name, run->why);
+    }
+  }
+  progress.is_complete = successes == record.migrations.size();
+  return progress;
+}
+
+// Returns the step that leaves only these waits, and that notes how far the migrations are.
+AppStep go_on(const AppView& view, Waits waits) {
+  AppRecord next = *view.record;
+  const auto is_due = [&](const auto& each) {
+    return !waits.contains(each.first) && std::ranges::count(next.services, each.first) == 0;
+  };
+  const bool submits = std::ranges::any_of(next.waits.value_or(Waits()), is_due);
+  next.waits = std::move(waits);
+  const MigrationProgress migrations = migration_progress(view, next);
+  next.stage = migrations.is_complete ? AppStage::kWhole
+               : migrations.is_active ? AppStage::kMigrations
+                                      : AppStage::kDependencies;
+  if (next == *view.record) return {};
+  next.since = view.now;
+  if (submits) next.deploy.clear();
+  return {submits ? AppMove::kDeploy : AppMove::kWriteRecord, std::move(next)};
+}
+
+AppStep start_what_is_due(const AppView& view) {
   const AppRecord& record = *view.record;
-  const int64_t elapsed = view.now - record.since;
+  if (!record.waits) return {};
+  if (!is_in_docker(record, view.services)) return go_on(view, *record.waits);
+  const RunBook none;
+  const RunBook& runs = view.runs == nullptr ? none : *view.runs;
+  return go_on(view, remaining_waits({view.name, record, view.services, runs, std::chrono::seconds(view.now)}));
+}
+
+AppStep watch_rollback_order(const AppView& view) {
+  const AppRecord& record = *view.record;
+  const auto has_failed = [&](const ServiceView& each) {
+    return is_judged(record, each) && each.phase == ServicePhase::kFailed;
+  };
+  if (view.now - record.since >= kRollbackWaitSeconds || std::ranges::any_of(view.services, has_failed))
+    return go_on(view, {});
+  return start_what_is_due(view);
+}
+
+// Returns the step after a service or an alarm has failed the rollout.
+std::optional<AppStep> step_if_failed(const AppView& view) {
+  const AppRecord& record = *view.record;
   if (!view.alarm.empty())
     return step_after_failure(record, fmt::format("the alarm {} was triggered", view.alarm), view.now);
+  for (const ServiceView& each : view.services) {
+    const bool has_crashed = each.has_crashed && each.phase == ServicePhase::kStarting && !each.why.empty();
+    if (is_judged(record, each) && (each.phase == ServicePhase::kFailed || (has_crashed && is_on_trial(record, each))))
+      return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now, each.failed_task);
+  }
+  const ServiceView* looping = crash_looping_service(view);
+  if (looping == nullptr) return std::nullopt;
+  return step_after_failure(record, fmt::format("{}: {}", looping->name, looping->why), view.now, looping->failed_task);
+}
+
+// Returns the step while a service of the rollout does not run.
+std::optional<AppStep> step_if_starting(const AppView& view) {
+  const AppRecord& record = *view.record;
   std::string waiting =
       is_in_docker(record, view.services) ? "" : "one of its services was changed or removed outside of terrace";
   std::string task;
-  bool is_watched = false;
   for (const ServiceView& each : view.services) {
-    if (!is_judged(record, each)) continue;
-    if (each.phase == ServicePhase::kFailed)
-      return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now, each.failed_task);
-    if (!each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch) is_watched = true;
-    if (runs(each)) continue;
+    const bool is_young = is_on_trial(record, each) && std::chrono::seconds(view.now) < each.watched_until;
+    if (!is_judged(record, each) || (runs(each) && !is_young)) continue;
     waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
                           each.why.empty() ? "" : ": " + each.why);
     task = each.failed_task;
   }
-  if (const ServiceView* looping = crash_looping_service(view))
-    return step_after_failure(record, fmt::format("{}: {}", looping->name, looping->why), view.now,
-                              looping->failed_task);
-  if (!waiting.empty())
-    return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, waiting, view.now, task);
-  if (record.is_wave) {
-    AppStep step = deploy(record, record.target, record.phase, view.now);
-    step.next.is_wave = true;  // its services need not be submitted again
-    return step;
-  }
-  if (record.stage == AppStage::kDependencies) {
-    AppRecord next = record;
-    next.stage = AppStage::kMigrations;
-    return {AppMove::kWriteRecord, std::move(next)};
-  }
+  if (waiting.empty()) return std::nullopt;
+  if (view.now - record.since < kRolloutTimeoutSeconds) return AppStep{};
+  return step_after_failure(record, waiting, view.now, task);
+}
+
+// All services of the whole version run.
+AppStep watch_ports_and_alarms(const AppView& view) {
+  const AppRecord& record = *view.record;
+  const int64_t elapsed = view.now - record.since;
+  const bool is_watched = std::ranges::any_of(view.services, [&](const ServiceView& each) {
+    return is_judged(record, each) && !each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch;
+  });
   if (const ServiceView* closed = unreachable_service(view); closed != nullptr && !waits_for_proxies(view))
     return step_after_failure(record, closed->name + ": " + view.closed_ports.at(closed->name), view.now);
   if (!is_watched && !view.unread_alarm.empty())
@@ -177,28 +258,56 @@ AppStep watch(const AppView& view) {
   return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
 }
 
-// Returns the first migration of the rollout that has not succeeded: its name, and its run if it has one.
-std::optional<std::pair<std::string, const Run*>> open_migration(const AppView& view) {
-  const AppRecord& record = *view.record;
-  for (const std::string& name : record.migrations) {
-    const Run* run = migration_run(*view.runs, view.name, name, record.target.version, record.request);
-    if (run == nullptr || run->state != RunState::kSucceeded) return std::pair(name, run);
-  }
-  return std::nullopt;
-}
-
-// A later request waits until the migrations have ended.
-AppStep watch_migrations(const AppView& view) {
-  if (view.runs == nullptr) return {};
+// While a migration runs, nothing fails the rollout: a service may need its work.
+AppStep watch(const AppView& view) {
   AppRecord record = *view.record;
-  const auto open = open_migration(view);
-  if (!open) {
+  if (record.stage != AppStage::kWhole && view.runs == nullptr) return {};
+  const bool has_waits = record.waits && !record.waits->empty();
+  if (record.phase == AppPhase::kRollingBack && has_waits) return watch_rollback_order(view);
+  const MigrationProgress migrations = migration_progress(view, record);
+  if (migrations.is_active) return migrations.failure.empty() ? start_what_is_due(view) : AppStep{};
+  if (!migrations.failure.empty()) return step_after_failure(record, migrations.failure, view.now);
+  if (record.stage == AppStage::kMigrations) {
+    if (record.waits) return start_what_is_due(view);
     record.stage = AppStage::kWhole;
     return deploy(record, record.target, record.phase, view.now);
   }
-  const auto [name, run] = *open;
-  if (run == nullptr || run->is_active()) return {};
-  return step_after_failure(record, fmt::format("the migration {} failed: {}", name, run->why), view.now);
+  if (std::optional<AppStep> step = step_if_failed(view)) return *step;
+  if (AppStep step = start_what_is_due(view); step.move != AppMove::kNothing) return step;
+  if (std::optional<AppStep> step = step_if_starting(view)) return *step;
+  if (has_waits) {  // they wait for each other
+    Waits rest = *record.waits;
+    rest.erase(rest.begin());
+    return go_on(view, std::move(rest));
+  }
+  // An older leader has submitted this part.
+  if (record.is_partial()) return deploy(record, record.target, record.phase, view.now);
+  return watch_ports_and_alarms(view);
+}
+
+// Continues a rollout that is in progress.
+AppStep continue_rollout(const AppView& view) {
+  const AppRecord& record = *view.record;
+  // The agent stopped between two steps, or Docker did not respond.
+  if (record.deploy.empty()) {
+    if (view.now - record.since < kRolloutTimeoutSeconds) return {AppMove::kDeploy, record};
+    return step_after_failure(
+        record, "it could not be given to Docker within 10 minutes" + (view.error.empty() ? "" : ": " + view.error),
+        view.now);
+  }
+  // A newly formed swarm has no services. A service that Docker rolled back has failed, whatever its labels are.
+  const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
+  if (record.stage != AppStage::kMigrations && !record.services.empty() &&
+      std::ranges::none_of(view.services, is_current))
+    return deploy(record, record.target, record.phase, view.now);
+  return watch(view);
+}
+
+// A rollout can fail while one of its migrations runs.
+bool has_active_migration(const AppView& view) {
+  return view.runs != nullptr && std::ranges::any_of(view.runs->runs, [&](const Run& run) {
+           return run.app == view.name && run.kind == RunKind::kMigration && run.is_active();
+         });
 }
 
 // `apps secret set` stores the value before its request, so the rollout may have begun without the request. To submit
@@ -214,7 +323,8 @@ bool rolls_out_requested_secret(const AppView& view) {
 bool runs_after_all(const AppView& view) {
   return is_in_docker(*view.record, view.services) && unreachable_service(view) == nullptr &&
          std::all_of(view.services.begin(), view.services.end(), [&](const ServiceView& each) {
-           return !is_judged(*view.record, each) || (runs(each) && each.alarm.empty());
+           const bool is_young = std::chrono::seconds(view.now) < each.watched_until;
+           return !is_judged(*view.record, each) || (runs(each) && !is_young && each.alarm.empty());
          });
 }
 
@@ -251,6 +361,7 @@ AppStep step_after_failure(const AppRecord& record, const std::string& why, int6
   const SecretVersions replaced = replaced_secrets(record);
   failed.stage = AppStage::kWhole;
   failed.is_wave = false;
+  failed.waits.reset();
   if (is_partial) failed.deploy.clear();
   if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
@@ -286,22 +397,20 @@ std::set<std::string> changing_services(const AppRecord& record, const Rendering
         (!runs(*service) && !record.excused.contains(name)))
       changing.insert(name);
   }
-  if (record.is_wave) {
-    for (const std::string& name : record.services) changing.erase(name);
-  }
   return changing;
 }
 
 void note_rendering(AppRecord& record, const Rendering& rendering) {
-  const bool is_whole = !record.is_partial();
+  const bool is_whole = !record.is_wave;
   bool changes = false;
   for (const auto& [name, fingerprint] : rendering.fingerprints) {
     if (std::exchange(record.fingerprints[name], fingerprint) == fingerprint) continue;
     record.excused.erase(name);
+    record.changed.insert(name);
     changes = true;
   }
   // A deploy that changes nothing asks whether everything runs.
-  if (is_whole && !changes && record.phase == AppPhase::kDeploying) record.excused.clear();
+  if (is_whole && !changes && !record.waits && record.phase == AppPhase::kDeploying) record.excused.clear();
   if (is_whole)
     std::erase_if(record.fingerprints, [&](const auto& each) { return !rendering.fingerprints.contains(each.first); });
   record.deploy = rendering.deploy;
@@ -319,10 +428,12 @@ AppStep next_step(const AppView& view) {
     record.phase = AppPhase::kRemoving;
     record.stage = AppStage::kWhole;
     record.is_wave = false;
+    record.waits.reset();
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
-  if (view.record && view.record->stage == AppStage::kMigrations) return watch_migrations(view);
-  if (!view.record || view.record->request != desired.request) {
+  // A later request waits until the migrations have ended.
+  if (view.record && view.record->stage == AppStage::kMigrations) return continue_rollout(view);
+  if (!view.record || (view.record->request != desired.request && !has_active_migration(view))) {
     if (desired.looks_up) return {AppMove::kLookUp, {}};
     AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
     record.request = desired.request;
@@ -338,19 +449,7 @@ AppStep next_step(const AppView& view) {
   }
   const AppRecord& record = *view.record;
   const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
-  if (is_in_progress(record.phase)) {
-    // The agent stopped between two steps, or Docker did not respond.
-    if (record.deploy.empty()) {
-      if (view.now - record.since >= kRolloutTimeoutSeconds)
-        return step_after_failure(
-            record, "it could not be given to Docker within 10 minutes" + (view.error.empty() ? "" : ": " + view.error),
-            view.now);
-      return {AppMove::kDeploy, record};
-    }
-    // A newly formed swarm has no services. A service that Docker rolled back has failed, whatever its labels are.
-    if (std::ranges::none_of(view.services, is_current)) return deploy(record, record.target, record.phase, view.now);
-    return watch(view);
-  }
+  if (is_in_progress(record.phase)) return continue_rollout(view);
   if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
   if (record.phase == AppPhase::kFailed && is_due_for_retry(view)) return retry(record, view.now);
   const bool has_new_listing = record.listing != view.listing;

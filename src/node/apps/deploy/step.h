@@ -56,7 +56,7 @@ std::set<std::string> changing_services(const AppRecord& record, const Rendering
                                         const std::vector<ServiceView>& services);
 
 // These two complete a record while its target is submitted. `managed` names a secret that never gets its old value
-// back.
+// back. The record has no `waits` yet when the first part is noted.
 void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed);
 void note_rendering(AppRecord& record, const Rendering& rendering);
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "compose/https_label.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/service_update.h"
 
@@ -60,6 +61,7 @@ Task<Status<>> RouteWatch::reconcile() {
 }
 
 void RouteWatch::add_to(AppsReport& report) const {
+  const std::set<std::string> on_one_address = services_on_one_address(observed_.docker(), observed_.reports());
   for (AppReport& app : report.applications) {
     const std::map<std::string, std::string> closed = observed_.closed_ports(app.name);
     for (ServiceView& service : app.services) {
@@ -67,6 +69,10 @@ void RouteWatch::add_to(AppsReport& report) const {
       if (closed.contains(service.name) && closed_.has_lasted(name, kClosedReportDelay, clock_.monotonic()))
         service.warnings[warning_code::kClosedPort] =
             fmt::format("{} runs, but requests get 503: {}.", service.name, closed.at(service.name));
+      if (on_one_address.contains(name))
+        service.warnings[warning_code::kOneAddress] =
+            fmt::format("{} listens on only one of its addresses, so its next task may get no requests. {}.",
+                        service.name, compose::kListenEverywhere);
       const auto gap = gaps_.find(name);
       if (gap == gaps_.end() || clock_.monotonic() - gap->second.since < kGapReportDelay) continue;
       service.warnings[warning_code::kNoServers] =

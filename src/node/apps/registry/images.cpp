@@ -63,6 +63,25 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
   co_return version;
 }
 
+void keep_running_digests(AppVersion& next, const Composition& composition,
+                          const std::map<std::string, const ReadVersion*>& running) {
+  if (!next.images || !next.architectures) return;
+  const auto name_of = [](const std::string& image) { return with_tag(image.substr(0, image.find('@'))); };
+  std::map<std::string, std::string> users;  // a running service of each image's name
+  for (const auto& [name, before] : running) {
+    const std::optional<PinnedImages>& images = before->version.images;
+    if (images && images->contains(name)) users.emplace(name_of(images->at(name)), name);
+  }
+  for (const auto& [name, service] : read_services(composition)) {
+    const auto user = users.find(with_tag(service.image));
+    if (next.images->contains(name) || service.image.find('@') != std::string::npos || user == users.end()) continue;
+    const AppVersion& before = running.at(user->second)->version;
+    if (before.images) (*next.images)[name] = before.images->at(user->second);
+    if (before.architectures && before.architectures->contains(user->second))
+      (*next.architectures)[name] = before.architectures->at(user->second);
+  }
+}
+
 PinnedImages images_in_use(const std::vector<Service>& services, const std::string& app, const std::string& version) {
   PinnedImages pinned;
   for (const Service& service : services) {

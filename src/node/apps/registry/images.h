@@ -2,11 +2,13 @@
 // and finds their architectures.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
 #include "app/compat/compose.h"
 #include "app/registry/logins.h"
+#include "app/versions/defaults.h"
 #include "docker/docker_view.h"
 #include "node/swarm/docker_engine.h"
 #include "records/apps.h"
@@ -19,6 +21,10 @@ std::set<std::string> registries_of(const Composition& composition);
 // it has them. An image that its registry does not serve is left out: nodes may have it.
 Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Composition composition, Logins logins,
                                 Log& log);
+
+// Gives the services whose registry has not answered the digest that the application runs under the same name.
+void keep_running_digests(AppVersion& next, const Composition& composition,
+                          const std::map<std::string, const ReadVersion*>& running);
 
 // Returns the digests that Docker's services of a version have. Older agents left it to Docker to look them up.
 PinnedImages images_in_use(const std::vector<Service>& services, const std::string& app, const std::string& version);

@@ -7,6 +7,7 @@
 
 #include "app/admission/confinement.h"
 #include "base/age.h"
+#include "node/apps/deploy/start_order.h"
 #include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/volumes/holds.h"
@@ -84,11 +85,12 @@ RunView RunKeeper::view(const DataRuns& data) const {
     app.version = record.target.version;
     app.request = record.request;
     for (const ServiceView& each : parts_.observed.services(name)) {
-      if (each.version == app.version) app.services[each.name] = {each.schedule, whole_seconds(each.timeout)};
+      if (each.version == app.version)
+        app.services[each.name] = {each.schedule, whole_seconds(each.timeout), each.retries};
     }
     app.is_settled = is_settled(record.phase, !app.services.empty()) && !held.contains(name);
     app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version;
-    if (record.stage == AppStage::kMigrations) app.migrations = record.migrations;
+    if (record.stage == AppStage::kMigrations) app.migrations = due_migrations(name, record, book());
   }
   return view;
 }

@@ -18,6 +18,8 @@ constexpr int64_t kMaxDelaySeconds = 3600;  // of a schedule or a request
 constexpr int64_t kServiceKeptSeconds = 3600;
 constexpr int64_t kScheduledServiceKeptSeconds = 600;  // if later runs of it have ended; also of a job on data
 constexpr int64_t kRunKeptSeconds = 2 * kMaxDelaySeconds;
+constexpr int64_t kRetryDelaySeconds = 5;  // as Docker's for a service
+constexpr uint64_t kMaxRetries = 100;
 constexpr size_t kRunsKept = 20;  // of each service and kind, however old
 
 std::string short_id(const std::string& text) {
@@ -26,6 +28,10 @@ std::string short_id(const std::string& text) {
 
 std::string migration_id(const std::string& service, const std::string& version, const std::string& request) {
   return "m" + short_id(service + " " + version + " " + request);
+}
+
+std::string retry_id(const Run& failed) {
+  return "m" + short_id(failed.id);
 }
 
 std::string failure_of(const RunTask& task) {
@@ -45,7 +51,7 @@ class RunPlanner {
     }
     std::erase_if(step_.book.schedules, [&](const auto& each) { return !view_.apps.contains(each.first); });
     for (const auto& [name, app] : view_.apps) {
-      start_migration(name, app);
+      for (const std::string& service : app.migrations) start_migration(name, app, service);
       if (app.is_good) start_schedules(name, app);
     }
     for (const Run& request : view_.requests) start_request(request);
@@ -103,13 +109,14 @@ class RunPlanner {
     return step_.book.runs.emplace_back(std::move(run));
   }
 
-  void start_migration(const std::string& name, const RunApp& app) {
-    for (const std::string& service : app.migrations) {
-      const Run* run = migration_run(step_.book, name, service, app.version, app.request);
-      if (run == nullptr)
-        run = &add({name, migration_id(service, app.version, app.request), service, RunKind::kMigration}, &app);
-      if (run->state != RunState::kSucceeded) return;
-    }
+  void start_migration(const std::string& name, const RunApp& app, const std::string& service) {
+    const Run* last = migration_run(step_.book, name, service, app.version, app.request);
+    if (last != nullptr && (!last->is_retried() || view_.now - last->ended < kRetryDelaySeconds)) return;
+    Run run{name, last == nullptr ? migration_id(service, app.version, app.request) : retry_id(*last), service,
+            RunKind::kMigration};
+    if (app.services.contains(service)) run.retries = std::min(app.services.at(service).retries, kMaxRetries);
+    if (last != nullptr) run.retries = last->retries - 1;
+    add(std::move(run), &app);
   }
 
   void start_schedules(const std::string& name, const RunApp& app) {
@@ -204,12 +211,16 @@ RunStep next_run_step(const RunPolicy& policy, const RunView& view, RunBook book
 
 const Run* migration_run(const RunBook& book, const std::string& app, const std::string& service,
                          const std::string& version, const std::string& request) {
-  const std::string id = migration_id(service, version, request);
-  const auto found = std::ranges::find_if(book.runs, [&](const Run& run) {
-    return run.kind == RunKind::kMigration && run.app == app && run.service == service && run.version == version &&
-           ((run.state == RunState::kSucceeded && !run.is_undone) || run.id == id);
-  });
-  return found == book.runs.end() ? nullptr : &*found;
+  std::string id = migration_id(service, version, request);
+  const Run* last = nullptr;
+  for (const Run& run : book.runs) {
+    if (run.kind != RunKind::kMigration || run.app != app || run.service != service || run.version != version) continue;
+    if (run.state == RunState::kSucceeded && !run.is_undone) return &run;
+    if (run.id != id) continue;
+    last = &run;
+    id = retry_id(run);
+  }
+  return last;
 }
 
 }  // namespace terrace::node

@@ -29,12 +29,13 @@ struct RunApp {
   struct Service {
     std::string schedule;
     int64_t timeout = 0;
+    uint64_t retries = 0;  // of a migration
   };
   std::string version;
   std::string request;
   bool is_settled = false;              // no rollout is in progress
   bool is_good = false;                 // and its version is one that ran
-  std::vector<std::string> migrations;  // that its rollout waits for now, in their order
+  std::vector<std::string> migrations;  // that are due
   std::map<std::string, Service> services;
 };
 
@@ -64,7 +65,7 @@ struct RunStep {
 RunStep next_run_step(const RunPolicy& policy, const RunView& view, RunBook book);
 
 // Returns the run of a migration that counts for a request: one that has succeeded for the version, or else the
-// request's own. Returns null if there is none yet.
+// request's last. Returns null if there is none yet.
 const Run* migration_run(const RunBook& book, const std::string& app, const std::string& service,
                          const std::string& version, const std::string& request);
 

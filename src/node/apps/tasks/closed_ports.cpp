@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -9,7 +10,9 @@
 #include <fmt/ranges.h>
 #include <re2/re2.h>
 
+#include "base/json_fields.h"
 #include "base/text.h"
+#include "compose/https_label.h"
 
 namespace terrace::node {
 
@@ -29,6 +32,10 @@ std::string socket_address(const std::string& hex) {
   const std::string text = buffer.data();
   if (text == "::") return kAllAddresses;
   return text.starts_with("::ffff:") ? text.substr(text.rfind(':') + 1) : text;
+}
+
+bool is_loopback(const ListeningSocket& socket) {
+  return socket.address.starts_with("127.") || socket.address == "::1";
 }
 
 }  // namespace
@@ -55,8 +62,27 @@ std::string closed_port_cause(const std::vector<ListeningSocket>& listeners, con
   }
   const std::string cause = fmt::format("nothing listens on {}:{} for terrace.https", kAllAddresses, port);
   if (others.empty()) return cause + ". If the program starts slowly, give it a healthcheck that uses this port";
-  return fmt::format("{}, only on {}. Correct the label's port, or the program's address", cause,
-                     fmt::join(others, ", "));
+  const bool is_on_host_name = std::ranges::any_of(
+      listeners, [&](const ListeningSocket& each) { return each.port == port && !is_loopback(each); });
+  return fmt::format(
+      "{}, only on {}. {}", cause, fmt::join(others, ", "),
+      is_on_host_name ? compose::kListenEverywhere : "Correct the label's port, or the program's address");
+}
+
+std::set<int> reachable_ports(const std::vector<ListeningSocket>& listeners) {
+  std::set<int> ports;
+  for (const ListeningSocket& each : listeners) {
+    if (!is_loopback(each) && ports.size() < kMaxReportedPorts) ports.insert(each.port);
+  }
+  return ports;
+}
+
+bool is_ready_container(const nlohmann::json& settings, const std::set<int>& open_ports) {
+  const nlohmann::json& check = list_at(object_at(settings, "Healthcheck"), "Test");
+  const auto is_exposed = [&](int port) {
+    return object_at(settings, "ExposedPorts").contains(fmt::format("{}/tcp", port));
+  };
+  return (!check.empty() && check[0] != "NONE") || std::ranges::any_of(open_ports, is_exposed);
 }
 
 ClosedPorts closed_ports_in(const DockerView& docker, const WorkerReports& reports) {
@@ -78,6 +104,18 @@ ClosedPorts closed_ports_in(const DockerView& docker, const WorkerReports& repor
       closed[service.app][service.name] = by_service[service.id];
   }
   return closed;
+}
+
+std::set<std::string> services_on_one_address(const DockerView& docker, const WorkerReports& reports) {
+  std::set<std::string> tasks, ids, names;
+  for (const auto& [instance, report] : reports) tasks.insert(report.one_address.begin(), report.one_address.end());
+  for (const SwarmTask& task : docker.tasks) {
+    if (task.is_running() && tasks.contains(task.id)) ids.insert(task.service_id);
+  }
+  for (const Service& service : docker.services) {
+    if (ids.contains(service.id)) names.insert(service.full_name);
+  }
+  return names;
 }
 
 }  // namespace terrace::node

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,8 +23,16 @@ std::vector<ListeningSocket> parse_listeners(const std::string& tables);
 // Returns why a connection to this address and port would be refused, or an empty string.
 std::string closed_port_cause(const std::vector<ListeningSocket>& listeners, const std::string& address, int port);
 
+// Returns the ports that are not only for the container itself.
+std::set<int> reachable_ports(const std::vector<ListeningSocket>& listeners);
+// Returns SwarmTask::is_ready. `settings` is the container's Config.
+bool is_ready_container(const nlohmann::json& settings, const std::set<int>& open_ports);
+
 // The cause of each service whose running tasks all have a closed port, by application and service.
 using ClosedPorts = std::map<std::string, std::map<std::string, std::string>>;
 ClosedPorts closed_ports_in(const DockerView& docker, const WorkerReports& reports);
+
+// Returns the full names of the public services that a proxy reaches only by chance.
+std::set<std::string> services_on_one_address(const DockerView& docker, const WorkerReports& reports);
 
 }  // namespace terrace::node

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "node/apps/tasks/endings.h"
+
 namespace terrace::node {
 
 TaskList newest_first(const TaskList& tasks) {
@@ -31,10 +33,11 @@ std::vector<Slot> slots_of(const TaskList& tasks, bool is_global) {
 
 bool is_interrupted(const Service& service, const TaskList& tasks) {
   const auto is_the_reason = [&](const SwarmTask* task) {
-    return task->state == TaskState::kShutdown && service.update.message.ends_with(" " + task->id);
+    return (task->state == TaskState::kShutdown || is_done(service, *task)) &&
+           service.update.message.ends_with(" " + task->id);
   };
   const auto has_failed = [&](const SwarmTask* task) {
-    return (task->has_exited() || task->state == TaskState::kRejected) &&
+    return (task->has_exited() || task->state == TaskState::kRejected) && !is_done(service, *task) &&
            task->created >= service.update.started.value_or(Duration{0});
   };
   return service.update.state == UpdateState::kPaused && std::ranges::any_of(tasks, is_the_reason) &&

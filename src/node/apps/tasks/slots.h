@@ -20,7 +20,7 @@ struct Slot {
 TaskList newest_first(const TaskList& tasks);
 std::vector<Slot> slots_of(const TaskList& tasks, bool is_global);
 
-// Returns whether the service's update is paused, only because Docker has itself stopped a new task.
+// Returns whether the service's update is paused, only because Docker has itself stopped a new task, or one is done.
 bool is_interrupted(const Service& service, const TaskList& tasks);
 
 }  // namespace terrace::node

@@ -26,6 +26,14 @@ std::string with_registry_error(const std::string& error, const std::string& sai
                      RE2::PartialMatch(said, kRefusal) ? ". If the image is private, run \"terrace apps login\"" : "");
 }
 
+void add_what_its_node_sees(SwarmTask& task, const WorkerReport& report) {
+  if (report.open_ports.contains(task.id)) task.open_ports = report.open_ports.at(task.id);
+  task.is_ready = report.ready.contains(task.id);
+  if (report.enders && report.enders->contains(task.id)) task.ender = report.enders->at(task.id);
+  if (!report.enders && report.exits.contains(task.id))
+    task.ender = report.exits.at(task.id).empty() ? Ender::kOldAgent : Ender::kDocker;
+}
+
 }  // namespace
 
 bool has_ended_with_node(const Json& container, Duration booted) {
@@ -45,7 +53,9 @@ void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration no
     if (error.starts_with("No such image") && !registry_errors[service].empty())
       task.error = with_registry_error(error, registry_errors[service]);
     const auto report = reports.find(instances[task.node_id]);
-    if (report == reports.end() || !task.has_exited()) continue;
+    if (report == reports.end()) continue;
+    add_what_its_node_sees(task, report->second);
+    if (!task.has_exited()) continue;
     const auto exit = report->second.exits.find(task.id);
     if (exit == report->second.exits.end()) {
       const Duration age = now - task.status_time;

@@ -14,7 +14,8 @@ inline constexpr const char* kEndedWithNode = "its node has restarted";
 // Returns whether an inspected container was still running when its node went down. `booted` is from boot_time().
 bool has_ended_with_node(const nlohmann::json& container, Duration booted);
 
-// Changes the errors of the tasks, and sets DockerView::awaiting_causes. `now` is wall time.
+// Changes the errors of the tasks, adds what their nodes report, and sets DockerView::awaiting_causes. `now` is wall
+// time.
 void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now);
 
 }  // namespace terrace::node

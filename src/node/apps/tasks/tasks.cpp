@@ -16,7 +16,9 @@
 #include "docker/labels.h"
 #include "docker/placement.h"
 #include "node/apps/tasks/balance.h"
+#include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/slots.h"
+#include "node/apps/tasks/start_watch.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
 
@@ -25,6 +27,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kMonitor = std::chrono::seconds(5);  // Docker's default
+constexpr Duration kUpdateAcceptTime = std::chrono::seconds(1);
 constexpr Duration kWatch = std::chrono::minutes(5);
 constexpr Duration kSchedulingGracePeriod = std::chrono::seconds(30);
 constexpr size_t kShortIdLength = 12;
@@ -133,6 +136,31 @@ class Tasks {
     return {};
   }
 
+  bool has_crashed_in_update() const {
+    return std::ranges::any_of(slots_, [&](const Slot& slot) {
+      return std::ranges::any_of(
+          slot.all, [&](const SwarmTask* task) { return is_of_update(*task) && has_crashed(*task, slot); });
+    });
+  }
+
+  // See ServiceView::tried.
+  std::optional<Duration> first_try() const {
+    std::optional<Duration> first;
+    for (const SwarmTask* task : tasks_) {
+      if (is_current(*task) && task->has_exited()) return Duration{0};
+      if (task->should_run() && task->state == TaskState::kStarting) first = task->status_time;
+    }
+    return first;
+  }
+
+  // Returns whether a task has exited with 0, and Docker was not seen to stop it.
+  bool has_completed() const {
+    return std::ranges::any_of(tasks_, [&](const SwarmTask* task) {
+      return task->state == TaskState::kComplete && is_current(*task) &&
+             (task->ender == Ender::kItself || task->ender == Ender::kOldAgent);
+    });
+  }
+
   std::optional<CrashLoop> crash_loop() const {
     std::optional<CrashLoop> latest;
     for (const Slot& slot : slots_) {
@@ -177,10 +205,12 @@ struct TaskCounts {
   uint64_t steady = 0;  // running for the monitor's time, and not being replaced
   uint64_t done = 0;
   uint64_t failed = 0;  // without a successor
+  uint64_t stopped = 0;
+  uint64_t undecided = 0;
   uint64_t broken = 0;  // by the last update: its task has ended next to the old one, or its tasks keep ending
 };
 
-TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
+TaskCounts count_tasks(const Service& service, const Tasks& tasks, Duration running_since) {
   const auto is_starting = [](const SwarmTask* task) { return task->should_run(); };
   const auto has_ended = [&](const SwarmTask* task) {
     return tasks.is_of_update(*task) && (task->has_exited() || task->state == TaskState::kRejected);
@@ -188,7 +218,6 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
   TaskCounts counts;
   for (const Slot& slot : tasks.slots()) {
     const SwarmTask& task = *slot.task;
-    const TaskState state = task.state;
     if (task.should_run()) {
       ++counts.live;
       const bool is_steady = task.is_running() && task.status_time <= running_since;
@@ -201,9 +230,11 @@ TaskCounts count_tasks(const Tasks& tasks, Duration running_since) {
       counts.broken += is_outdated || is_looping ? 1 : 0;
       continue;
     }
-    counts.done += state == TaskState::kComplete ? 1 : 0;
-    counts.failed +=
-        task.desired == TaskState::kShutdown && (state == TaskState::kFailed || state == TaskState::kRejected) ? 1 : 0;
+    const Ending ending = ending_of(service, slot);
+    counts.done += ending == Ending::kDone ? 1 : 0;
+    counts.failed += ending == Ending::kFailed ? 1 : 0;
+    counts.stopped += ending == Ending::kStopped ? 1 : 0;
+    counts.undecided += ending == Ending::kUndecided ? 1 : 0;
   }
   return counts;
 }
@@ -213,13 +244,13 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   const RestartCondition restart = service.task.restart;
   const Duration monitor = service.update.monitor == Duration{0} ? kMonitor : service.update.monitor;
   const bool is_job = service.is_job();
-  TaskCounts counts = count_tasks(tasks, now - monitor);
-  if (!is_job && restart == RestartCondition::kAny) counts.done = 0;
+  TaskCounts counts = count_tasks(service, tasks, now - monitor);
   // Docker may start a job's failed task again in spite of its policy.
   if (is_job && counts.done < view.desired && tasks.failures() > service.task.max_attempts * view.desired)
     ++counts.failed;
-  view.has_ended_tasks =
-      is_job || counts.done > 0 || (restart == RestartCondition::kNone && counts.live < view.desired);
+  view.has_ended_tasks = is_job || counts.done + counts.undecided > 0 ||
+                         (restart == RestartCondition::kNone && counts.live < view.desired);
+  if (counts.undecided > 0) return;
   const std::string error = tasks.newest_error();
   // Docker starts an update shortly after accepting it.
   const Duration age = now - service.updated;
@@ -234,15 +265,34 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   if (is_settled && counts.failed > 0 && (restart == RestartCondition::kNone || service.task.max_attempts > 0))
     return fail("its task failed");
   if (restart == RestartCondition::kNone && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
-      counts.live + counts.done < view.desired)
+      counts.live + counts.done < view.desired && !service.labels.contains(kSupervisedLabel))
     return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
   if (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired) {
     view.phase = counts.done > 0 && counts.done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
   } else if (view.is_global && tasks.slots().empty() && is_settled) {
     view.why = "no node meets its constraints";
   } else {
-    view.why = error;
+    view.why = error.empty() && counts.stopped > 0 ? "its task was stopped, and starts again" : error;
   }
+}
+
+// Docker starts an update shortly after accepting it. Until then, the old tasks run.
+bool is_up(const ServiceView& view, const Service& service, const Tasks& tasks, Duration now) {
+  const bool is_updating = service.update.state == UpdateState::kUpdating;
+  const auto is_new = [&](const Slot& slot) {
+    return slot.task->is_running() && slot.newer.empty() && (!is_updating || tasks.is_of_update(*slot.task));
+  };
+  return !service.is_job() && std::cmp_greater_equal(std::ranges::count_if(tasks.slots(), is_new), view.desired) &&
+         (is_updating || (service.update.is_done() && now - service.updated >= kUpdateAcceptTime));
+}
+
+// Adds what a rollout needs to order the services, and to judge a new version.
+void add_progress(ServiceView& view, const Service& service, const Tasks& tasks, Duration now) {
+  view.is_up = is_up(view, service, tasks, now);
+  view.has_crashed = !service.update.allows_failures && tasks.has_crashed_in_update();
+  view.tried = tasks.first_try();
+  view.watched_until = watched_until(service, tasks.slots());
+  view.retries = label_number(service.labels, kRetriesLabel);
 }
 
 ServiceView view_of(const Service& service, const TaskIndex& index, Duration now) {
@@ -264,6 +314,7 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
   }
   view.version = label_text(labels, kVersionLabel);
   view.deploy = label_text(labels, kDeployLabel);
+  view.registry_error = label_text(labels, kRegistryErrorLabel);
   view.alarm = label_text(labels, compose::kAlarmLabel);
   const Result<Duration> watch = parse_duration(label_text(labels, compose::kWatchLabel));
   if (!view.alarm.empty()) view.watch = watch.ok() ? *watch : kWatch;
@@ -292,7 +343,19 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
   view.crash_loop = tasks.crash_loop();
   view.has_health_check = service.task.has_health_check;
   view.phase = labels.contains(kIdleLabel) ? ServicePhase::kIdle : ServicePhase::kStarting;
-  if (view.phase != ServicePhase::kIdle) set_phase(view, service, tasks, now);
+  if (labels.contains(kDoneLabel)) {
+    view.phase = ServicePhase::kDone;
+    view.desired = label_number(labels, kDoneLabel);
+    view.has_ended_tasks = true;
+  }
+  if (view.phase == ServicePhase::kStarting) set_phase(view, service, tasks, now);
+  add_progress(view, service, tasks, now);
+  if (!service.task.has_restart_policy && !service.is_job() && view.hosts.empty() && tasks.has_completed())
+    view.warnings[warning_code::kRepeats] = fmt::format(
+        "{} has ended with 0, and was started again, because an earlier terrace has deployed it without \"restart\". "
+        "To "
+        "let it end, set restart: on-failure. To keep it running, set restart: always.",
+        view.name);
   if (view.phase != ServicePhase::kStarting && view.phase != ServicePhase::kFailed) return view;
   view.failed_task = tasks.newest_exited();
   if (tasks.awaits_cause()) {  // a failure is recorded once, with its cause

@@ -1,10 +1,13 @@
 #include "node/apps/tasks/worker_report.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
 #include "app/compat/compose.h"
+#include "aws/timestamp.h"
+#include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "docker/fields.h"
@@ -17,7 +20,11 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
+constexpr uint64_t kDefaultHealthRetries = 3;                      // Docker's
+constexpr Duration kDefaultHealthTime = std::chrono::seconds(30);  // the same, for interval and timeout
+constexpr size_t kChecksInLog = 5;
+constexpr size_t kMaxCheckOutputBytes = 400;
+constexpr std::array kEnderWords = {"", "itself", "docker", "unsure"};
 constexpr size_t kMaxReportedDisks = 8;
 constexpr size_t kMaxReportedPaths = 8;  // of one service
 
@@ -32,6 +39,43 @@ std::string failed_checks_output(const Json& checks, uint64_t streak, uint64_t r
     if (!output.empty()) last = std::move(output);
   }
   return last;
+}
+
+// Docker does not record whether a container has ever been healthy. So this also holds if it had no time for that.
+bool has_failed_from_its_start(const Json& container, const Json& checks, uint64_t streak) {
+  if (std::ranges::any_of(checks, [](const Json& each) { return each.value("ExitCode", Json(1)) == 0; })) return false;
+  const Json& settings = object_at(object_at(container, "Config"), "Healthcheck");
+  const auto time = [&](const char* key, Duration otherwise) {
+    return number_at(settings, key) == 0 ? otherwise : Duration(std::chrono::nanoseconds(number_at(settings, key)));
+  };
+  const Duration round = time("Interval", kDefaultHealthTime) + time("Timeout", kDefaultHealthTime);
+  const Duration began = aws::timestamp_at(object_at(container, "State"), "StartedAt");
+  if (began == Duration{0}) return false;
+  return checks.size() < kChecksInLog || aws::timestamp_at(checks.back(), "End") - began <=
+                                             time("StartPeriod", Duration{0}) + round * static_cast<int64_t>(streak);
+}
+
+void parse_starts_and_ends(const Json& document, WorkerReport& report) {
+  if (document.contains("enders")) report.enders.emplace();
+  for (const auto& [task, word] : object_at(document, "enders").items()) {
+    const auto* const known =
+        std::ranges::find_if(kEnderWords, [&own = word](const char* each) { return own == each; });
+    if (report.enders && known != kEnderWords.end() && report.enders->size() < kMaxReportedExits)
+      (*report.enders)[task] = static_cast<Ender>(known - kEnderWords.begin());
+  }
+  const Json& open = object_at(document, "open_ports");
+  for (const auto& [task, ports] : open.items()) {
+    if (report.open_ports.size() == kMaxReportedTasks) break;
+    for (const Json& port : list_at(open, task.c_str())) {
+      if (port.is_number_unsigned() && report.open_ports[task].size() < kMaxReportedPorts)
+        report.open_ports[task].insert(port.get<uint16_t>());
+    }
+  }
+  for (const auto& [key, tasks] : {std::pair("ready", &report.ready), std::pair("one_address", &report.one_address)}) {
+    for (const std::string& task : strings_at(document, key)) {
+      if (tasks->size() < kMaxReportedTasks) tasks->insert(task);
+    }
+  }
 }
 
 std::map<std::string, std::string> parse_task_causes(const Json& tasks, size_t limit) {
@@ -62,6 +106,12 @@ std::string to_text(const WorkerReport& report) {
   if (report.node) document["node"] = json_of(*report.node);
   if (!report.image_volumes.empty()) document["image_volumes"] = report.image_volumes;
   if (!report.closed_ports.empty()) document["closed_ports"] = report.closed_ports;
+  if (report.enders) document["enders"] = Json::object();
+  for (const auto& [task, ender] : report.enders.value_or(std::map<std::string, Ender>()))
+    document["enders"][task] = kEnderWords.at(static_cast<size_t>(ender));
+  if (!report.open_ports.empty()) document["open_ports"] = report.open_ports;
+  if (!report.ready.empty()) document["ready"] = report.ready;
+  if (!report.one_address.empty()) document["one_address"] = report.one_address;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
     document["inventory"][name] = {{"identity", volume.identity}, {"app", volume.app}, {"empty", volume.is_empty}};
@@ -73,6 +123,7 @@ WorkerReport parse_worker_report(const std::string& text) {
   WorkerReport report;
   report.exits = parse_task_causes(object_at(document, "exits"), kMaxReportedExits);
   report.closed_ports = parse_task_causes(object_at(document, "closed_ports"), kMaxReportedTasks);
+  parse_starts_and_ends(document, report);
   for (const Json& host : list_at(document, "unserved")) {
     if (host.is_string()) report.unserved.insert(host.get<std::string>());
   }
@@ -138,8 +189,11 @@ std::string exit_cause(const Json& container) {
   const Json& checks = list_at(health, "Log");
   if (checks.empty() || streak < retries) return {};
   const std::string output = failed_checks_output(checks, streak, retries);
-  return one_line(output.empty() ? "unhealthy: its health check failed without output"
-                                 : "unhealthy: its health check printed: " + output);
+  const std::string cause = output.empty() ? "unhealthy: its health check failed without output"
+                                           : "unhealthy: its health check printed: " +
+                                                 one_line(to_utf8(output.substr(0, kMaxCheckOutputBytes)));
+  if (!has_failed_from_its_start(container, checks, streak)) return cause;
+  return cause + " (Docker stopped it during its start. If it needs longer, raise start_period in its healthcheck)";
 }
 
 }  // namespace terrace::node

@@ -8,6 +8,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "docker/swarm_task.h"
 #include "docker/volume.h"
 #include "records/usage.h"
 
@@ -17,6 +18,7 @@ inline constexpr const char* kWorkerReports = "terrace/workers/";  // followed b
 inline constexpr size_t kMaxReportedVolumes = 1000;
 inline constexpr size_t kMaxReportedExits = 50;
 inline constexpr size_t kMaxReportedTasks = 200;
+inline constexpr size_t kMaxReportedPorts = 16;  // of one task
 
 struct NodeVolume {
   std::string identity;  // empty if it can't be read or written
@@ -36,6 +38,11 @@ struct WorkerReport {
   std::optional<VolumeInventory> inventory = {};                    // nullopt unless it is complete
   std::map<std::string, std::set<std::string>> image_volumes = {};  // filled_image_volumes()
   std::map<std::string, std::string> closed_ports = {};  // closed_port_cause() of its public tasks, by their ids
+  // Who has ended the tasks of `exits`, once that is known. nullopt with older agents.
+  std::optional<std::map<std::string, Ender>> enders = {};
+  std::map<std::string, std::set<int>> open_ports = {};  // the TCP ports of tasks in their first seconds, by their ids
+  std::set<std::string> ready = {};                      // see SwarmTask::is_ready
+  std::set<std::string> one_address = {};                // the public tasks that listen on only one of their addresses
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance

@@ -1,0 +1,158 @@
+#include "app/versions/defaults.h"
+
+#include <algorithm>
+#include <set>
+
+#include <re2/re2.h>
+
+#include "app/render/listing.h"
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/files.h"
+#include "compose/https_label.h"
+#include "compose/stack.h"
+#include "docker/fields.h"
+
+namespace terrace::inline app {
+
+namespace {
+
+using Json = nlohmann::json;
+
+// IPVS forgets a connection after 900 idle seconds, and Linux sends its first keepalive after 7,200.
+constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
+constexpr const char* kKeepaliveSeconds = "300";
+// A connection to it stays in the container, and a program that listens on it is reached from outside.
+constexpr const char* kOwnAddress = "0.0.0.0";
+
+// Returns all that Docker would replace a service's tasks for.
+Json task_of(const AppVersion& version, const Composition& composition, const std::string& name) {
+  Json task = object_at(object_at(composition.document, "services"), name.c_str());
+  Json deploy = object_at(task, "deploy");
+  for (const char* key : {"labels", "replicas", "update_config", "rollback_config"}) deploy.erase(key);
+  task["deploy"] = std::move(deploy);
+  if (version.images && version.images->contains(name)) task["image"] = version.images->at(name);
+  Json contents = Json::array();
+  const auto key_of = [](const Json& entry) {
+    return entry.is_string() ? entry.get<std::string>() : text_at(entry, "source");
+  };
+  for (const Json& entry : list_at(task, "configs")) {
+    const auto config = composition.configs.find(key_of(entry));
+    if (config != composition.configs.end()) contents.push_back(short_hash(config->second));
+  }
+  return Json::array({std::move(task), std::move(contents)});
+}
+
+bool has_health_check(const Json& service) {
+  const Json& check = object_at(service, "healthcheck");
+  return !check.empty() && !flag_at(check, "disable") && list_at(check, "test") != Json::array({"NONE"});
+}
+
+std::set<std::string> words_in(const std::string& text) {
+  static const RE2 kWord(R"(([\w.-]+))");
+  std::set<std::string> words;
+  re2::StringPiece rest(text);
+  for (std::string word; RE2::FindAndConsume(&rest, kWord, &word);) words.insert(ascii_lower(word));
+  return words;
+}
+
+// Returns the words of a health check, and those of the variables that it names.
+std::set<std::string> words_of_check(const Json& service) {
+  std::string text = json_text(object_at(service, "healthcheck"));
+  const std::set<std::string> own = words_in(text);
+  for (const auto& [variable, value] : object_at(service, "environment").items()) {
+    if (own.contains(ascii_lower(variable))) text += " " + json_text(value);
+  }
+  return words_in(text);
+}
+
+// A swarm resolves a service's names only once it is healthy. Replicas may use them to find each other, so those get
+// only the names that their check has.
+void add_own_names(const std::string& app, const std::string& name, const AppService& typed, Json& service) {
+  if (!has_health_check(service) || typed.is_idle() || typed.networks.contains("host")) return;
+  std::set<std::string> names = {name};
+  for (const Json& network : object_at(service, "networks")) {
+    for (const std::string& alias : strings_at(network, "aliases")) names.insert(alias);
+  }
+  const std::set<std::string> words = words_of_check(service);
+  if (typed.replicas > 1 || typed.is_global())
+    std::erase_if(names, [&](const std::string& each) { return !words.contains(ascii_lower(each)); });
+  for (const std::string& each : {app + "_" + name, "tasks." + name}) {
+    if (words.contains(ascii_lower(each))) names.insert(each);
+  }
+  names.erase(text_at(service, "hostname"));  // Docker writes it into /etc/hosts
+  for (const std::string& entry : strings_at(service, "extra_hosts"))
+    names.erase(entry.substr(0, entry.find_first_of(":=")));
+  for (const std::string& each : names) {
+    Json& hosts = service["extra_hosts"];
+    if (hosts.is_object()) hosts.emplace(each, kOwnAddress);
+    if (hosts.is_array() || hosts.is_null()) hosts.push_back(each + ":" + kOwnAddress);
+  }
+}
+
+void add_keepalive(const AppService& typed, Json& service) {
+  const bool has_own = json_text(service.value("sysctls", Json())).find("tcp_keepalive_time") != std::string::npos;
+  if (!has_own && !typed.networks.contains("host")) set_pair(service["sysctls"], kKeepaliveSetting, kKeepaliveSeconds);
+}
+
+void drop_time_zone_mounts(Json& service) {
+  if (list_at(service, "volumes").empty()) return;
+  std::erase_if(service["volumes"].get_ref<Json::array_t&>(), compose::mounts_time_zone);
+}
+
+// Docker restarts a server's task whatever its exit code. The leader could only replace all replicas.
+void set_restart(const AppService& typed, bool may_end, Json& service) {
+  if (typed.is_idle() || typed.is_job()) return;
+  const bool is_public = typed.labels.contains(compose::kHttpsLabel);
+  const bool has_checked_replicas = has_health_check(service) && (typed.replicas > 1 || typed.is_global());
+  if (is_public || (has_checked_replicas && typed.restart != RestartCondition::kNone && typed.max_attempts == 0)) {
+    Json& policy = service["deploy"]["restart_policy"];
+    policy["condition"] = "any";
+    policy.erase("max_attempts");
+  } else if (may_end) {
+    service["deploy"]["restart_policy"]["condition"] = typed.is_global() ? "any" : "on-failure";
+  }
+}
+
+}  // namespace
+
+void choose_defaults(AppVersion& next, const Composition& composition,
+                     const std::map<std::string, const ReadVersion*>& running) {
+  next.defaults.clear();
+  next.ending.clear();
+  std::map<const ReadVersion*, AppServices> services_of;
+  for (const auto& [name, version] : running) {
+    if (!services_of.contains(version)) services_of[version] = read_services(version->composition);
+  }
+  for (const auto& [name, service] : read_services(composition)) {
+    const ReadVersion* before = running.contains(name) ? running.at(name) : nullptr;
+    const bool is_new =
+        before == nullptr || !services_of.at(before).contains(name) || services_of.at(before).at(name).is_idle();
+    const bool is_untouched = !is_new && !before->version.defaults.contains(name) &&
+                              task_of(before->version, before->composition, name) == task_of(next, composition, name);
+    if (is_untouched) continue;
+    next.defaults.insert(name);
+    if (!service.restart &&
+        (is_new || before->version.ending.contains(name) || services_of.at(before).at(name).restart))
+      next.ending.insert(name);
+  }
+}
+
+void apply_defaults(const std::string& app, const AppVersion& version, Composition& composition) {
+  for (const auto& [name, typed] : read_services(composition)) {
+    if (!version.defaults.contains(name)) continue;
+    Json& service = composition.document["services"][name];
+    add_own_names(app, name, typed, service);
+    add_keepalive(typed, service);
+    drop_time_zone_mounts(service);
+    set_restart(typed, version.ending.contains(name), service);
+  }
+}
+
+Composition with_own_names(const std::string& app, Composition composition) {
+  for (const auto& [name, typed] : read_services(composition))
+    add_own_names(app, name, typed, composition.document["services"][name]);
+  return composition;
+}
+
+}  // namespace terrace::inline app

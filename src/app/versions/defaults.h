@@ -1,0 +1,29 @@
+// The settings with which a service runs in a swarm as it does under Compose: its own names, a TCP keepalive, and when
+// it may end. Each would replace the service's tasks. So the swarm leader decides once for each version which services
+// get them, and stores that in the version: those that are new, that change anyway, or that have them already.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "app/composition.h"
+#include "records/apps.h"
+
+namespace terrace::inline app {
+
+struct ReadVersion {
+  AppVersion version;
+  Composition composition;
+};
+
+// Sets the members `defaults` and `ending` of `next`, which has its images. `running` has the version of each service
+// that the application has now.
+void choose_defaults(AppVersion& next, const Composition& composition,
+                     const std::map<std::string, const ReadVersion*>& running);
+
+void apply_defaults(const std::string& app, const AppVersion& version, Composition& composition);
+
+// Adds only the entries of extra_hosts, to all services.
+Composition with_own_names(const std::string& app, Composition composition);
+
+}  // namespace terrace::inline app

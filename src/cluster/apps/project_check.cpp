@@ -1,0 +1,66 @@
+#include "cluster/apps/project_check.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "app/admission/admission.h"
+#include "cluster/account/listed_applications.h"
+#include "cluster/apps/apps.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+constexpr const char* kDefaultVpc = "10.10.0.0/16";
+
+struct ListingNeed {
+  std::string reason = {};  // empty if the application needs no listing
+  bool is_certain = false;
+};
+
+// A build whose image has a name may not be needed: a registry may have that image.
+ListingNeed listing_need(const LocalApp& app) {
+  ListingNeed need;
+  for (const auto& [key, volume] : app::read_volumes(app.name, app.package.composition)) {
+    if (volume.is_shared) return {"has a shared volume", true};
+  }
+  for (const auto& [service, build] : app.package.builds.services) {
+    if (build.image.empty()) need = {"is built", need.is_certain || build.official_image.empty()};
+  }
+  return need;
+}
+
+// Only cluster.tfvars tells whether the application has host_access.
+Status<AppProblem> check_as_listed(LocalApp& app, const Values* values) {
+  ListingNeed need = listing_need(app);
+  for (const ListedEntry& entry : values == nullptr ? std::vector<ListedEntry>() : listed_entries(*values)) {
+    if (entry.name == app.name && entry.has_host_access) return {};
+    if (entry.name == app.name) need = {"is in cluster.tfvars", true};
+  }
+  if (need.reason.empty()) return {};
+  const ListedApps listed = {{app.name, {"role", "registry.invalid/cluster/" + app.name, "logs", ""}}};
+  const Status<AppProblem> admitted = app::admit(app.name, app.package.composition, {.applications = &listed});
+  if (admitted.ok()) return {};
+  const AppProblem problem{admitted.error().summary,
+                           fmt::format("{} {}, so it is listed. {}", app.name, need.reason, admitted.error().detail)};
+  if (values != nullptr && need.is_certain) return Failure{problem};
+  app.package.warnings.push_back(problem.summary + ". " + problem.detail);
+  return {};
+}
+
+}  // namespace
+
+Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables, const Values* values) {
+  LocalApp app = TRY(folder.read(folder.new_name(variables), variables));
+  TRY(app::admit(app.name, app.package.composition, {}));
+  TRY(check_as_listed(app, values));
+  // A deploy leaves a network or a port alone that the application has already.
+  const app::TakenAddresses taken =
+      values == nullptr ? app::TakenAddresses{{{kDefaultVpc, "the default vpc_cidr"}}, true} : taken_addresses(*values);
+  for (const AppProblem& each : app::address_conflicts(app.name, app.package.composition, {}, taken))
+    app.package.warnings.push_back(each.summary + ". " + each.detail);
+  return app;
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,160 @@
+// Warns of a label terrace.https that no request would get through. It reads signs in the files, so it refuses nothing.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "compose/https_label.h"
+#include "compose/stack.h"
+#include "compose/syntax.h"
+
+namespace terrace::compose {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr int kHttpPort = 80;
+constexpr int kFastCgiPort = 9000;
+
+bool is_tls_port(int port) {
+  return port == 443 || port == 8443;
+}
+
+struct ContainerPorts {
+  std::set<int> tcp;
+  std::set<int> udp;
+  std::map<int, int> targets;  // by the published TCP port
+
+  bool has_tls() const { return targets.contains(443) || tcp.contains(443); }
+};
+
+ContainerPorts container_ports(const Json& service) {
+  ContainerPorts ports;
+  for (const Json& entry : list_at(service, "ports")) {
+    const auto target = static_cast<int>(number_at(entry, "target"));
+    const std::string protocol = ascii_lower(text_at(entry, "protocol"));
+    const bool is_tcp = protocol.empty() || protocol == "tcp";
+    (is_tcp ? ports.tcp : ports.udp).insert(target);
+    if (const std::optional<PortRange> published = parse_port_range(text_at(entry, "published")); published && is_tcp)
+      ports.targets.emplace(published->first, target);
+  }
+  return ports;
+}
+
+std::string without_comments(std::string text) {
+  static const RE2 kComment(R"((?m)(^|\s)#.*$)");
+  RE2::GlobalReplace(&text, kComment, "");
+  return text;
+}
+
+// Caddy redirects for each site that has a host, but neither "http://" nor port 80.
+bool has_automatic_https(const std::string& caddyfile) {
+  static const RE2 kSite(R"((?m)^(?:https://\S+|[\w*][\w.*-]*(?::443)?|\{\$\w+(?::[a-z][\w.-]*)?\})(?:,|[ \t]+\{))");
+  static const RE2 kOff(R"(auto_https\s+(?:off|disable_redirects))");
+  return RE2::PartialMatch(caddyfile, kSite) && !RE2::PartialMatch(caddyfile, kOff);
+}
+
+// As nginx, Apache, HAProxy and Traefik write it. One that asks for the first request's protocol does not loop.
+bool has_redirect(const std::string& settings) {
+  static const RE2 kRedirect(
+      R"((?i)(?:return\s+30[1278]|rewrite(?:rule)?\s+\S+|redirect(?:\s+\w+)?\s+/)\s+["']?https://)"
+      R"((?:\$|%\{)(?:\{)?(?:host|http_host|server_name)|redirect\s+scheme\s+https|)"
+      R"(redirections(?:\.|\W+)entrypoint)");
+  static const RE2 kAsks(R"((?i)(?:if|cond|unless)\b.*x.forwarded.proto)");
+  return RE2::PartialMatch(settings, kRedirect) && !RE2::PartialMatch(settings, kAsks);
+}
+
+class AddressChecks {
+ public:
+  explicit AddressChecks(Project& project) : project_(project) {}
+
+  void check(const std::string& name, const Json& service) {
+    const ContainerPorts ports = container_ports(service);
+    const bool redirects = redirects_to_https(service);
+    if (redirects || ports.has_tls()) project_.https_proxies.insert(name);
+    const auto hosts = parse_https_label(text_at(object_at(object_at(service, "deploy"), "labels"), kHttpsLabel));
+    std::set<int> labelled;
+    for (const PublicHost& host : hosts.ok() ? *hosts : std::vector<PublicHost>()) labelled.insert(host.port);
+    const int plain = ports.targets.contains(kHttpPort) ? ports.targets.at(kHttpPort) : kHttpPort;
+    for (const int port : labelled) {
+      std::string fault = fault_of_port(service, ports, port);
+      if (fault.empty() && (redirects || ports.has_tls()) && port == plain)
+        fault = fmt::format(
+            "but {0} seems to do HTTPS itself. If that port redirects to https://, requests loop for ever. Put the "
+            "label on the service behind {0}. Or make {0} serve plain HTTP without a redirect, and remove its port 443",
+            name);
+      if (!fault.empty())
+        project_.warnings.push_back(fmt::format("{} gets plain HTTP on port {}{}, {}.", name, port,
+                                                project_.places.of(name, "deploy", fmt::format(":{}", port)), fault));
+    }
+    const size_t networks = std::max<size_t>(object_at(service, "networks").size(), 1) + (labelled.empty() ? 0 : 1) +
+                            (ports.tcp.empty() ? 0 : 1);
+    if (networks > 1 && may_listen_on_host_name(name, service))
+      project_.warnings.push_back(
+          fmt::format("{} may listen only on the address of $HOSTNAME, and has several addresses{}. {}.", name,
+                      project_.places.of(name, labelled.empty() ? "ports" : "deploy", kHttpsLabel), kListenEverywhere));
+  }
+
+ private:
+  bool redirects_to_https(const Json& service) {
+    if (has_redirect(json_text(service.value("command", Json())))) return true;
+    return std::ranges::any_of(list_at(service, "configs"), [&](const Json& entry) {
+      const auto config = project_.configs.find(text_at(entry, "source"));
+      if (config == project_.configs.end()) return false;
+      const auto [known, is_new] = redirecting_.try_emplace(config->first, false);
+      if (!is_new) return known->second;
+      const std::string text = without_comments(config->second);
+      return known->second =
+                 text_at(entry, "target").ends_with("Caddyfile") ? has_automatic_https(text) : has_redirect(text);
+    });
+  }
+
+  static std::string fault_of_port(const Json& service, const ContainerPorts& ports, int port) {
+    const bool is_exposed = std::ranges::any_of(list_at(service, "expose"), [&](const Json& each) {
+      return split(each.get<std::string>() + "/", '/')[0] == std::to_string(port);
+    });
+    if (ports.targets.contains(port) && !ports.tcp.contains(port) && !is_exposed)
+      return fmt::format("which is a published port. Give the label the container's port, {}", ports.targets.at(port));
+    if (is_tls_port(port))
+      return "which usually takes only HTTPS. The load balancer has the certificate, so name a port for plain HTTP";
+    if (port == kFastCgiPort && text_at(service, "image").find("fpm") != std::string::npos)
+      return "where PHP-FPM takes only FastCGI. Put the label on the web server in front of it";
+    if (ports.udp.contains(port) && !ports.tcp.contains(port) && !is_exposed)
+      return "which it publishes only for UDP. Name the port of its web server";
+    return is_port_of_other_protocol(port) ? "which is usually for another protocol. Name the port of its web server"
+                                           : "";
+  }
+
+  // The standalone server of Next.js does, unless its image sets that variable.
+  bool may_listen_on_host_name(const std::string& name, const Json& service) const {
+    static const RE2 kOfNext(R"("NEXT(?:AUTH|JS)?_\w+":)");
+    static const RE2 kListens(R"((?i)\$\{?HOSTNAME\}?:\d|(?:host|bind|listen|addr\w*|-H|-b)\W{1,4}\$\{?HOSTNAME\b)");
+    const Json& environment = object_at(service, "environment");
+    if (environment.contains("HOSTNAME")) return false;
+    const auto build = project_.builds.services.find(name);
+    const bool is_built = build != project_.builds.services.end();
+    const std::string variables = json_text(environment) + (is_built ? json_text(build->second.definition) : "");
+    if (is_built && build->second.dockerfile.sets_host_name) return false;
+    return RE2::PartialMatch(variables, kOfNext) || (is_built && build->second.dockerfile.has_next_server) ||
+           RE2::PartialMatch(
+               json_text(Json::array({service.value("entrypoint", Json()), service.value("command", Json())})),
+               kListens);
+  }
+
+  Project& project_;
+  std::map<std::string, bool> redirecting_;  // by config
+};
+
+}  // namespace
+
+void check_addresses(Project& project) {
+  AddressChecks checks(project);
+  for_each_service(project, std::bind_front(&AddressChecks::check, &checks));
+}
+
+}  // namespace terrace::compose

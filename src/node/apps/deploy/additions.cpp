@@ -1,0 +1,133 @@
+#include "node/apps/deploy/additions.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "app/render/api_settings.h"
+#include "app/volumes/copies.h"
+#include "app/volumes/users.h"
+#include "compose/cron.h"
+#include "compose/https_label.h"
+#include "docker/labels.h"
+#include "node/apps/deploy/lock_ports.h"
+#include "node/apps/deploy/step.h"
+#include "node/apps/tasks/volume_lock.h"
+#include "node/apps/tasks/volumes.h"
+#include "node/apps/volumes/holds.h"
+
+namespace terrace::node {
+
+namespace {
+
+void add_image_and_labels(const AdditionFacts& facts, const std::string& name, const AppService& service,
+                          ServiceAddition& addition) {
+  const AppVersion& version = facts.version;
+  if (version.images && version.images->contains(name)) addition.image = version.images->at(name);
+  if (version.registry_errors.contains(name)) addition.labels[kRegistryErrorLabel] = version.registry_errors.at(name);
+  const std::string login = login_for(facts.logins, service.image).id;
+  if (!login.empty()) addition.labels[kLoginLabel] = login;
+  if (!service.exposed.empty()) addition.labels[kExposeLabel] = fmt::format("{}", fmt::join(service.exposed, " "));
+  if (service.labels.contains(compose::kMigrationLabel) && service.restart == RestartCondition::kOnFailure &&
+      service.max_attempts > 0)
+    addition.labels[kRetriesLabel] = std::to_string(service.max_attempts);
+  if (service.mode != ServiceMode::kReplicated || service.is_idle() ||
+      service.restart.value_or(RestartCondition::kAny) == RestartCondition::kAny)
+    return;
+  addition.labels[kSupervisedLabel] = version.ending.contains(name) ? kDefaultRestart : kStatedRestart;
+  addition.shows_fingerprint = true;
+}
+
+void add_holds_and_locks(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
+  const Scales& scales = facts.record.target.scales;
+  const VolumeUsers users = users_in(facts.composition, facts.app, scales);
+  std::map<std::string, std::set<std::string>> locked;
+  for (const auto& [name, service] : services) {
+    ServiceAddition& addition = all[name];
+    const uint64_t replicas = scales.contains(name) ? scales.at(name) : service.replicas;
+    const VolumeUser* user = find_user(users, name);
+    if (user != nullptr) {
+      addition.constraints = {hold_for(*user, facts.volumes)};
+      addition.labels[kHeldLabel] = "1";
+    }
+    std::set<std::string> volumes = mounts_in(facts.app, facts.composition, service).volumes;
+    if (volumes.empty() || service.is_idle()) continue;
+    addition.labels[kLockLabel] = "0";
+    const size_t nodes = user == nullptr ? 1 : places_of(*user, facts.volumes).size();
+    if (can_lock(service, replicas, nodes)) locked[name] = std::move(volumes);
+  }
+  for (const auto& [name, port] : lock_ports(facts.app, services, locked, facts.docker.services)) {
+    all[name].lock = port;
+    all[name].labels[kLockLabel] = std::to_string(port);
+  }
+}
+
+// Leaves out the unchanged services that `docker stack deploy` would restart, or run again.
+void spare_services(const AdditionFacts& facts, ServiceAdditions& all) {
+  const std::set<std::string> with_settings = services_with_api_settings(facts.composition);
+  for (const std::string& name : with_settings) all[name].shows_fingerprint = true;
+  for (const Service& service : facts.docker.services) {
+    const auto view = std::ranges::find(facts.running, service.name, &ServiceView::name);
+    if (service.app != facts.app || !all.contains(service.name) || view == facts.running.end()) continue;
+    ServiceAddition& addition = all.at(service.name);
+    const std::string fingerprint = label_text(service.labels, kFingerprintLabel);
+    if (view->phase == ServicePhase::kDone && service.is_replicated()) {
+      const auto& recorded = facts.record.fingerprints;  // an older leader has set no label
+      addition.spared =
+          fingerprint.empty() && recorded.contains(service.name) ? recorded.at(service.name) : fingerprint;
+      continue;
+    }
+    if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
+    const bool would_restart =
+        (with_settings.contains(service.name) && view->phase == ServicePhase::kRunning && !is_moving(service)) ||
+        (addition.labels.contains(kLockLabel) && restarts_for_login(service, facts.docker.tasks));
+    if (would_restart && !held_spec(facts.docker, facts.volumes, service) && lock_of(service) == addition.lock)
+      addition.spared = fingerprint;
+  }
+}
+
+// A new service may get the volume, the port or the host of one that the version no longer has.
+bool may_take_over(const AppService& service) {
+  return !service.mounts.empty() || !service.ports.empty() || service.labels.contains(compose::kHttpsLabel);
+}
+
+}  // namespace
+
+ServiceAdditions additions_for(const AdditionFacts& facts) {
+  const AppServices services = read_services(facts.composition);
+  ServiceAdditions all;
+  for (const auto& [name, service] : services) add_image_and_labels(facts, name, service, all[name]);
+  add_holds_and_locks(facts, services, all);
+  spare_services(facts, all);
+  return all;
+}
+
+RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole, const DesiredApp& desired,
+                         const AppRecord& record, const std::vector<ServiceView>& running) {
+  const AppServices services = read_services(composition);
+  const bool is_deploy = record.stage != AppStage::kWhole;
+  const bool has_new_volumes = desired.empty_volumes && desired.empty_volumes->request == record.request;
+  RolloutPlan plan{changing_services(record, whole, running)};
+  bool has_retiring = false;
+  std::map<std::string, ServicePhase> phases;
+  for (const ServiceView& each : running) {
+    phases[each.name] = each.phase;
+    has_retiring = has_retiring || !services.contains(each.name);
+    if (is_deploy && services.contains(each.name) && each.phase == ServicePhase::kDone &&
+        (each.version != record.target.version || has_new_volumes))
+      plan.changing.insert(each.name);
+  }
+  for (const auto& [name, service] : services) {
+    if (service.is_idle()) plan.changing.erase(name);
+    if (is_deploy && service.labels.contains(compose::kMigrationLabel)) plan.migrations.insert(name);
+    const bool serves =
+        phases.contains(name) ? phases.at(name) != ServicePhase::kDone : has_retiring && may_take_over(service);
+    if (serves && plan.changing.contains(name) && !record.good.version.empty()) plan.serving.insert(name);
+  }
+  return plan;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,34 @@
+// What the swarm leader adds to the services of a version, and which of them a rollout changes. These are pure
+// functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "app/registry/logins.h"
+#include "app/render/render.h"
+#include "docker/docker_view.h"
+#include "node/apps/deploy/start_order.h"
+#include "node/apps/volumes/ledger.h"
+
+namespace terrace::node {
+
+struct AdditionFacts {
+  const std::string& app;
+  const AppVersion& version;
+  const Composition& composition;  // with its defaults
+  const Logins& logins;
+  const AppRecord& record;
+  const DockerView& docker;
+  const std::vector<ServiceView>& running;
+  const VolumeLedger& volumes;
+};
+
+// Each service of the version has an entry.
+ServiceAdditions additions_for(const AdditionFacts& facts);
+
+// `whole` is the rendering of all services. A deploy also runs the services again that are done.
+RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole, const DesiredApp& desired,
+                         const AppRecord& record, const std::vector<ServiceView>& running);
+
+}  // namespace terrace::node

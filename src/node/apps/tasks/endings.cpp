@@ -1,0 +1,64 @@
+#include "node/apps/tasks/endings.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "compose/https_label.h"
+#include "docker/labels.h"
+#include "node/apps/tasks/task_causes.h"
+
+namespace terrace::node {
+
+namespace {
+
+// A service that an older leader has deployed has no label, and its tasks may have ended long ago.
+bool is_supervised(const Service& service) {
+  return service.labels.contains(kSupervisedLabel) || service.labels.contains(compose::kHttpsLabel);
+}
+
+Ending ending_with_zero(const Service& service, const SwarmTask& task) {
+  if (service.is_job() || service.labels.contains(kDoneLabel)) return Ending::kDone;
+  if (service.task.restart == RestartCondition::kAny) return Ending::kNone;
+  if (service.labels.contains(compose::kHttpsLabel) || task.ender == Ender::kDocker) return Ending::kStopped;
+  if (task.ender == Ender::kItself || !is_supervised(service)) return Ending::kDone;
+  if (task.ender == Ender::kNotTold) return Ending::kUndecided;
+  // With an older agent, each service ends as it did before.
+  const bool is_stated = label_text(service.labels, kSupervisedLabel) == kStatedRestart;
+  return task.ender == Ender::kOldAgent && is_stated ? Ending::kDone : Ending::kStopped;
+}
+
+bool is_own_failure(const SwarmTask& task) {
+  const bool was_stopped = task.ender == Ender::kDocker || task.ender == Ender::kUnsure;
+  return task.state == TaskState::kRejected || !was_stopped || task.error.starts_with(kStartError);
+}
+
+// Docker keeps five tasks of a slot. If all are failures, nothing shows that a drain has taken a retry.
+bool has_retries_left(const Service& service, const Slot& slot) {
+  const auto is_failure = [](const SwarmTask* task) {
+    return task->state == TaskState::kRejected || (task->state == TaskState::kFailed && task->error != kEndedWithNode);
+  };
+  const auto failures = std::ranges::count_if(slot.all, is_failure);
+  return std::cmp_less(failures, slot.all.size()) && std::cmp_less_equal(failures, service.task.max_attempts);
+}
+
+}  // namespace
+
+Ending ending_of(const Service& service, const Slot& slot) {
+  const SwarmTask& task = *slot.task;
+  if (task.should_run()) return Ending::kNone;
+  if (task.state == TaskState::kComplete) return ending_with_zero(service, task);
+  if (task.desired != TaskState::kShutdown) return Ending::kNone;
+  const bool has_failed = task.state == TaskState::kFailed || task.state == TaskState::kRejected;
+  const bool is_given_up = service.task.restart == RestartCondition::kNone || service.task.max_attempts > 0;
+  if (!is_given_up || !is_supervised(service) || !service.is_replicated())
+    return has_failed ? Ending::kFailed : Ending::kNone;
+  if (!has_failed || task.error == kEndedWithNode) return Ending::kStopped;
+  if (service.task.restart == RestartCondition::kNone) return is_own_failure(task) ? Ending::kFailed : Ending::kStopped;
+  return has_retries_left(service, slot) ? Ending::kStopped : Ending::kFailed;
+}
+
+bool is_done(const Service& service, const SwarmTask& task) {
+  return task.state == TaskState::kComplete && ending_with_zero(service, task) == Ending::kDone;
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,24 @@
+// Judges the replicas to which Docker gives no further task. Docker goes by exit codes, but a server also exits with 0
+// when Docker stops it, and Docker counts a drain as a retry. So only a task that has ended by itself stays ended.
+#pragma once
+
+#include <cstdint>
+
+#include "node/apps/tasks/slots.h"
+
+namespace terrace::node {
+
+enum class Ending : uint8_t {
+  kNone,  // the slot has a task, or is not judged
+  kDone,
+  kFailed,
+  kStopped,    // it must start again
+  kUndecided,  // its node has not told yet who has ended it
+};
+
+Ending ending_of(const Service& service, const Slot& slot);
+
+// Returns whether a task has exited with 0, and that is the end of its work.
+bool is_done(const Service& service, const SwarmTask& task);
+
+}  // namespace terrace::node

@@ -1,0 +1,60 @@
+#include "node/apps/tasks/start_watch.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "app/public_hosts.h"
+#include "base/text.h"
+#include "compose/syntax.h"
+#include "docker/labels.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kTimeWithoutCheck = std::chrono::seconds(20);
+constexpr Duration kMarginAfterCrash = std::chrono::seconds(5);
+constexpr Duration kLongestWatch = std::chrono::minutes(2);
+
+std::set<int> exposed_ports(const Service& service) {
+  std::set<int> ports;
+  for (const ServicePort& port : service.ports) {
+    if (port.protocol == "tcp") ports.insert(static_cast<int>(port.target));
+  }
+  for (const compose::PublicHost& host : hosts_in(service.labels)) ports.insert(host.port);
+  for (const std::string& port : split(label_text(service.labels, kExposeLabel), ' '))
+    ports.insert(static_cast<int>(compose::parse_integer(port).value_or(0)));
+  return ports;
+}
+
+// A task that follows a crash must outlive the task that crashed.
+Duration time_after_crash(const Slot& slot) {
+  const size_t next = slot.newer.size() + 1;
+  if (next >= slot.all.size()) return Duration{0};
+  const SwarmTask& before = *slot.all[next];
+  const bool has_crashed = before.state == TaskState::kFailed && before.error.starts_with("task: non-zero exit") &&
+                           before.spec.image == slot.task->spec.image &&
+                           before.spec.arguments == slot.task->spec.arguments &&
+                           before.spec.environment == slot.task->spec.environment;
+  return has_crashed ? std::min(before.status_time - before.created + kMarginAfterCrash, kLongestWatch) : Duration{0};
+}
+
+}  // namespace
+
+Duration watched_until(const Service& service, const std::vector<Slot>& slots) {
+  Duration until{0};
+  if (service.update.monitor != Duration{0} || service.is_job()) return until;
+  const std::set<int> ports = exposed_ports(service);
+  for (const Slot& slot : slots) {
+    const SwarmTask& task = *slot.task;
+    if (!task.is_running()) continue;
+    const bool is_ready = service.task.has_health_check || task.is_ready ||
+                          std::ranges::any_of(task.open_ports, [&](int port) { return ports.contains(port); });
+    until = std::max(until,
+                     task.status_time + std::max(is_ready ? Duration{0} : kTimeWithoutCheck, time_after_crash(slot)));
+  }
+  return until;
+}
+
+}  // namespace terrace::node

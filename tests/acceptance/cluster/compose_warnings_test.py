@@ -1,0 +1,111 @@
+"""`terrace apps check` warns where a project would not run as it does under Compose, and only there."""
+
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+from typing import Any
+
+import documents
+import yaml
+
+TERRACE = pathlib.Path(os.environ["TERRACE"]).resolve()
+CADDY = "./Caddyfile:/etc/caddy/Caddyfile:ro"
+NGINX = "./nginx.conf:/etc/nginx/conf.d/default.conf:ro"
+REDIRECT = "server { listen 80; %s return 301 https://$host$request_uri; }"
+
+
+def public(port: int = 80, **settings: Any) -> dict[str, Any]:
+    return {"image": "web:1", "deploy": {"labels": {"terrace.https": f"shop.example.com:{port}"}}} | settings
+
+
+class Warnings(unittest.TestCase):
+    def check(self, compose: dict[str, Any], files: dict[str, str] | None = None, cwd: str = "") -> dict[str, Any]:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "shop")
+        for name, text in {"compose.yaml": yaml.safe_dump(compose), "Dockerfile": "FROM a\n", **(files or {})}.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text)
+        command = [TERRACE, "apps", "check", "-json", folder]
+        return json.loads(subprocess.run(command, cwd=cwd or folder, capture_output=True, check=False).stdout)
+
+    def warnings(self, web: dict[str, Any], files: dict[str, str] | None = None, **parts: Any) -> list[str]:
+        result = self.check({"services": {"web": web}, **parts}, files)
+        return [each for each in result["warnings"] if each not in result["harmless"]]
+
+    def test_each_difference_gets_one_warning_with_its_line(self) -> None:
+        for web, files, word in [
+            (public(ports=["80:80", "443:443"]), {}, "loop"),
+            (public(volumes=[CADDY]), {"Caddyfile": "shop.example.com {\n}\n"}, "loop"),
+            (public(volumes=[NGINX]), {"nginx.conf": REDIRECT % ""}, "loop"),
+            (public(command=["--entrypoints.web.http.redirections.entrypoint.to=websecure"]), {}, "loop"),
+            (public(8080, ports=["8080:80"]), {}, "container's port, 80"),
+            (public(443), {}, "plain HTTP"),
+            (public(5432), {}, "another protocol"),
+            (public(9000, image="php:8-fpm"), {}, "FastCGI"),
+            (public(environment={"NEXTAUTH_URL": "x"}), {}, "HOSTNAME: 0.0.0.0"),
+            (public(command="httpd -p $$HOSTNAME:80"), {}, "HOSTNAME: 0.0.0.0"),
+            (public(build="."), {"Dockerfile": "FROM a\nCOPY .next/standalone .\n"}, "HOSTNAME: 0.0.0.0"),
+            (public(volumes=["./uploads:/uploads:rw"]), {"uploads/a": "a"}, "uploads:/uploads"),
+            (public(volumes=["./a.conf:/etc/app/a.conf"]), {"a.conf": "a"}, ":ro"),
+            (public(volumes=["/etc/localtime:/etc/localtime:ro"]), {}, "TZ"),
+            (public(volumes=["/srv/keys:/keys:ro"]), {}, "/srv/keys"),
+        ]:
+            with self.subTest(web):
+                (warning,) = self.warnings(web, files)
+                self.assertIn(word, warning)
+                self.assertRegex(warning, r"\(compose\.yaml:\d+\)")
+
+    def test_the_advised_edits_get_none(self) -> None:
+        for web, files in [
+            (public(volumes=[CADDY]), {"Caddyfile": ":80 {\n}\n"}),
+            (public(volumes=[CADDY]), {"Caddyfile": "http://shop.example.com {\n}\n"}),
+            (public(volumes=[NGINX]), {"nginx.conf": REDIRECT % "if ($http_x_forwarded_proto = http)"}),
+            (public(ports=["8080:80"]), {}),
+            (public(environment={"NEXTAUTH_URL": "x", "HOSTNAME": "0.0.0.0"}), {}),
+            (public(volumes=["./uploads:/uploads:ro", "/proc:/host/proc:ro"]), {"uploads/a": "a"}),
+            ({"image": "web:1", "restart": "no"}, {}),
+        ]:
+            with self.subTest(web):
+                self.assertEqual(self.warnings(web, files), [])
+
+    def test_the_examples_of_the_guides_get_none(self) -> None:
+        for page in "README.md", "docs/getting-started.md":
+            (example,) = [yaml.safe_load(block.text) for block in documents.blocks(page) if block.language == "yaml"]
+            self.assertEqual(self.warnings(example.pop("services")["web"], **example), [], page)
+
+    def test_a_health_check_reaches_its_service_by_each_name(self) -> None:
+        web = {"image": "web:1", "container_name": "box", "networks": {"default": {"aliases": ["alias"]}}}
+        web |= {"healthcheck": {"test": "wget $$URL"}, "environment": {"URL": "http://Alias:80/"}}
+        for replicas, names in (1, ["alias", "box", "web"]), (2, ["alias"]):
+            result = self.check({"services": {"web": web | {"deploy": {"replicas": replicas}}}})
+            self.assertEqual(result["stack"]["services"]["web"]["extra_hosts"], [f"{each}:0.0.0.0" for each in names])
+
+    def test_the_rules_of_the_cluster_are_errors_in_its_directory(self) -> None:
+        named = {"services": {"web": {"build": "."}}, "networks": {"default": {"name": "shop-net"}}}
+        (warning,) = self.check(named)["warnings"]
+        self.assertIn("confined", warning)
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        new = [TERRACE, "new", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32", "harbor"]
+        subprocess.run(new, cwd=home, capture_output=True, check=True)
+        self.assertFalse(self.check(named, cwd=f"{home}/harbor")["valid"])
+        with open(f"{home}/harbor/cluster.tfvars", "a") as values:
+            values.write("applications = { shop = { host_access = true } }\n")
+        self.assertEqual(self.check(named, cwd=f"{home}/harbor")["warnings"], [])
+
+    def test_addresses_that_the_nodes_use(self) -> None:
+        for subnet, count in ("10.10.4.0/24", 1), ("10.0.0.0/8", 1), ("10.11.0.0/16", 0):
+            networks = {"default": {"ipam": {"config": [{"subnet": subnet}]}}}
+            self.assertEqual(len(self.warnings({"image": "web:1"}, networks=networks)), count, subnet)
+        self.assertEqual(len(self.warnings({"image": "web:1", "ports": ["53:53/udp"]})), 1)
+
+    def test_a_folder_that_is_too_large_is_one_error(self) -> None:
+        web = {"image": "web:1", "volumes": ["./static:/static:ro", "./small:/small:ro"]}
+        files = {f"static/{number}": str(number) * 900_000 for number in range(6)} | {"small": "a"}
+        (error,) = self.check({"services": {"web": web, "worker": web}}, files)["errors"]
+        self.assertIn("./static,", error["summary"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,205 @@
+// Tests which ended tasks stay ended, how long a deploy watches new ones, and which services get the defaults.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "app/versions/defaults.h"
+#include "app/versions/package.h"
+#include "base/json_fields.h"
+#include "compose/https_label.h"
+#include "node/apps/deploy/step.h"
+#include "node/apps/exit_watch.h"
+#include "node/apps/placement/ending_keeper.h"
+#include "node/apps/registry/images.h"
+#include "node/apps/tasks/endings.h"
+#include "node/apps/tasks/start_watch.h"
+#include "node/apps/tasks/task_causes.h"
+
+namespace terrace::node::endings_test {
+
+using Json = nlohmann::json;
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+Service supervised(RestartCondition restart, uint64_t max_attempts = 0) {
+  Service service{.id = "s", .full_name = "shop_seed", .app = "shop", .name = "seed", .replicas = 1};
+  service.labels = {{kDeployLabel, "d"}, {kSupervisedLabel, kStatedRestart}};
+  service.spec = {{"Labels", service.labels}, {"Mode", {{"Replicated", {{"Replicas", 1}}}}}};
+  service.task.restart = restart;
+  service.task.max_attempts = max_attempts;
+  return service;
+}
+
+SwarmTask ended(TaskState state, Ender ender = Ender::kItself) {
+  SwarmTask task{
+      .id = "t", .service_id = "s", .node_id = "n", .slot = 1, .state = state, .desired = TaskState::kShutdown};
+  task.ender = ender;
+  return task;
+}
+
+// The newest task comes first.
+Ending ending(const Service& service, const std::vector<SwarmTask>& tasks) {
+  Slot slot{tasks.data(), {}, {}};
+  for (const SwarmTask& task : tasks) slot.all.push_back(&task);
+  return ending_of(service, slot);
+}
+
+TEST(AppsEndings, OnlyATaskThatHasEndedByItselfStaysEnded) {
+  for (const RestartCondition restart : {RestartCondition::kOnFailure, RestartCondition::kNone}) {
+    Service service = supervised(restart);
+    EXPECT_EQ(ending(service, {ended(TaskState::kComplete)}), Ending::kDone);
+    EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kNotTold)}), Ending::kUndecided);
+    for (const Ender ender : {Ender::kDocker, Ender::kUnsure})
+      EXPECT_EQ(ending(service, {ended(TaskState::kComplete, ender)}), Ending::kStopped);
+    service.labels[compose::kHttpsLabel] = "shop.example.com:80";
+    EXPECT_EQ(ending(service, {ended(TaskState::kComplete)}), Ending::kStopped);
+  }
+  const Service never = supervised(RestartCondition::kNone);
+  EXPECT_EQ(ending(never, {ended(TaskState::kFailed)}), Ending::kFailed);
+  EXPECT_EQ(ending(never, {ended(TaskState::kFailed, Ender::kUnsure)}), Ending::kStopped);
+  EXPECT_EQ(ending(never, {ended(TaskState::kShutdown)}), Ending::kStopped);
+}
+
+TEST(AppsEndings, OlderAgentsAndTheirServicesEndAsBefore) {
+  Service service = supervised(RestartCondition::kOnFailure);
+  EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kOldAgent)}), Ending::kDone);
+  service.labels[kSupervisedLabel] = kDefaultRestart;
+  EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kOldAgent)}), Ending::kStopped);
+  service.labels.erase(kSupervisedLabel);
+  for (const Ender ender : {Ender::kNotTold, Ender::kUnsure, Ender::kOldAgent})
+    EXPECT_EQ(ending(service, {ended(TaskState::kComplete, ender)}), Ending::kDone);
+}
+
+TEST(AppsEndings, RetriesCountFailuresAndNoDrains) {
+  const Service service = supervised(RestartCondition::kOnFailure, 2);
+  const SwarmTask failed = ended(TaskState::kFailed), drained = ended(TaskState::kShutdown);
+  EXPECT_EQ(ending(service, {drained, drained, drained}), Ending::kStopped);
+  EXPECT_EQ(ending(service, {failed, drained, failed}), Ending::kStopped);
+  EXPECT_EQ(ending(service, {failed, failed, drained, failed}), Ending::kFailed);
+}
+
+TEST(AppsEndings, ADoneServiceLosesItsReplicasBeforeDockerWouldRunItAgain) {
+  const SwarmTask task = ended(TaskState::kComplete);
+  const std::vector<Slot> slots = slots_of({&task}, false);
+  const Json marked = done_spec(supervised(RestartCondition::kOnFailure), slots, {"n"}).value();
+  const Service done = parse_service_spec(marked);
+  EXPECT_EQ(std::pair(done.replicas, label_text(done.labels, kDoneLabel)), std::pair(uint64_t{1}, std::string("1")));
+  EXPECT_FALSE(done_spec(done, slots, {"n"}));
+  EXPECT_EQ(parse_service_spec(done_spec(done, slots, {}).value()).replicas, 0U);
+  EXPECT_EQ(parse_service_spec(done_spec(done, {}, {"n"}).value()).replicas, 0U);
+}
+
+TEST(AppsEndings, DockersEventsTellWhoHasEndedATask) {
+  EXPECT_EQ(ender_by_events("{\"Action\": \"die\"}\n"), Ender::kItself);
+  EXPECT_EQ(ender_by_events("{\"Action\": \"kill\"}\n{\"Action\": \"die\"}\n"), Ender::kDocker);
+  EXPECT_EQ(ender_by_events(""), Ender::kUnsure);
+  WorkerReport report;
+  report.enders = {{"a", Ender::kItself}, {"b", Ender::kDocker}, {"c", Ender::kUnsure}};
+  report.open_ports = {{"d", {80}}};
+  report.ready = report.one_address = {"d"};
+  EXPECT_EQ(parse_worker_report(to_text(report)), report);
+}
+
+TEST(AppsStarts, OnlyATaskThatWasNeverHealthyNamesStartPeriod) {
+  Json container = checked_json(R"({"State": {"StartedAt": "2027-01-01T00:00:00Z", "Health": {"FailingStreak": 3,
+      "Log": [{"ExitCode": 1}, {"ExitCode": 1}, {"ExitCode": 1}]}}})");
+  EXPECT_THAT(exit_cause(container), HasSubstr("start_period"));
+  Json& log = container["State"]["Health"]["Log"];
+  log.insert(log.begin(), Json{{"ExitCode", 0}});
+  EXPECT_THAT(exit_cause(container), testing::Not(HasSubstr("start_period")));
+}
+
+TEST(AppsStarts, ANewTaskIsWatchedUntilItShowsThatItHasStarted) {
+  Service service = supervised(RestartCondition::kAny);
+  service.labels[kExposeLabel] = "8000";
+  SwarmTask task{.slot = 1, .state = TaskState::kRunning, .desired = TaskState::kRunning, .created = seconds(100)};
+  task.status_time = seconds(100);
+  task.open_ports = {9000};
+  EXPECT_EQ(watched_until(service, slots_of({&task}, false)), seconds(120));
+  task.open_ports.insert(8000);
+  EXPECT_EQ(watched_until(service, slots_of({&task}, false)), seconds(100));
+  SwarmTask crashed = ended(TaskState::kFailed);
+  crashed.error = "task: non-zero exit (1)";
+  crashed.created = seconds(60);
+  crashed.status_time = seconds(90);
+  EXPECT_GT(watched_until(service, slots_of({&task, &crashed}, false)), seconds(130));
+  service.update.monitor = seconds(1);
+  EXPECT_LE(watched_until(service, slots_of({&task, &crashed}, false)), seconds(100));
+}
+
+TEST(AppsStarts, ACrashFailsOnlyTheDeployThatHasChangedTheService) {
+  for (const bool is_changed : {false, true}) {
+    AppView view;
+    view.desired.emplace().request = "r";
+    view.record = AppRecord{"r", AppPhase::kDeploying, {"v2", {}}, "d", {"web"}, {}, 100, {"v1", {}}, "", ""};
+    if (is_changed) view.record->changed = {"web"};
+    view.now = 110;
+    ServiceView& web = view.services.emplace_back();
+    web.name = "web";
+    web.deploy = "d";
+    web.phase = ServicePhase::kRunning;
+    web.watched_until = seconds(120);
+    EXPECT_EQ(next_step(view).move, is_changed ? AppMove::kNothing : AppMove::kPrune);
+    web.phase = ServicePhase::kStarting;
+    web.has_crashed = true;
+    web.why = "exit code 1";
+    EXPECT_EQ(next_step(view).next.phase == AppPhase::kRollingBack, is_changed);
+  }
+}
+
+// A version that an older leader has deployed.
+ReadVersion version_with(const std::string& services) {
+  const FileReader read = [&](const std::string& path) {
+    return path == "compose.yaml" ? std::optional("services: " + services) : std::nullopt;
+  };
+  ReadVersion version{{}, package_application("shop", read, {}).value().composition};
+  version.version.images.emplace();
+  version.version.architectures.emplace();
+  return version;
+}
+
+ReadVersion deployed_over(const ReadVersion& before, const std::string& services) {
+  ReadVersion next = version_with(services);
+  std::map<std::string, const ReadVersion*> running;
+  for (const auto& [name, service] : read_services(before.composition)) running[name] = &before;
+  keep_running_digests(next.version, next.composition, running);
+  choose_defaults(next.version, next.composition, running);
+  return next;
+}
+
+TEST(AppsDefaults, ReachAServiceOnlyWhenItChangesAnyway) {
+  ReadVersion old = version_with("{db: {image: 'db:1'}, web: {image: 'web:1'}}");
+  old.version.images = PinnedImages{{"db", "db:1@sha256:1"}};
+  const ReadVersion scaled =
+      deployed_over(old, "{db: {image: 'db:1'}, web: {image: 'web:1', scale: 2}, seed: {image: 'db:1'}}");
+  EXPECT_THAT(scaled.version.defaults, ElementsAre("seed"));
+  EXPECT_EQ(scaled.version.images, (PinnedImages{{"db", "db:1@sha256:1"}, {"seed", "db:1@sha256:1"}}));
+  const ReadVersion edited = deployed_over(scaled, "{db: {image: 'db:2'}, web: {image: 'web:1'}, seed: {image: a}}");
+  EXPECT_THAT(edited.version.defaults, ElementsAre("db", "seed"));
+  EXPECT_THAT(edited.version.ending, ElementsAre("seed")) << "db keeps restarting";
+  EXPECT_THAT(edited.version.images.value(), IsEmpty());
+  const ReadVersion stated = deployed_over(edited, "{db: {image: 'db:2', restart: always}}");
+  EXPECT_THAT(deployed_over(stated, "{db: {image: 'db:2'}}").version.ending, ElementsAre("db"));
+}
+
+TEST(AppsDefaults, KeepWhatTheFileStates) {
+  ReadVersion next = deployed_over({}, R"({
+      seed: {image: a, volumes: ["/etc/localtime:/etc/localtime:ro"]},
+      own: {image: a, restart: always, sysctls: {net.ipv4.tcp_keepalive_time: 10}},
+      host: {image: a, network_mode: host},
+      web: {image: a, restart: "on-failure:2", deploy: {labels: {terrace.https: "shop.example.com:80"}}}})");
+  apply_defaults("shop", next.version, next.composition);
+  const AppServices typed = read_services(next.composition);
+  EXPECT_EQ(typed.at("seed").restart, RestartCondition::kOnFailure);
+  EXPECT_THAT(typed.at("seed").mounts, IsEmpty());
+  EXPECT_EQ(typed.at("own").restart, RestartCondition::kAny);
+  EXPECT_EQ(typed.at("web").restart, RestartCondition::kAny);
+  EXPECT_EQ(typed.at("web").max_attempts, 0U);
+  const Json& services = next.composition.document["services"];
+  EXPECT_EQ(services["seed"]["sysctls"]["net.ipv4.tcp_keepalive_time"], "300");
+  EXPECT_EQ(services["own"]["sysctls"]["net.ipv4.tcp_keepalive_time"], "10");
+  EXPECT_FALSE(services["host"].contains("sysctls"));
+}
+
+}  // namespace terrace::node::endings_test
