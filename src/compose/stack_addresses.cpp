@@ -22,7 +22,7 @@ constexpr int kHttpPort = 80;
 constexpr int kFastCgiPort = 9000;
 
 bool is_tls_port(int port) {
-  return port == 443 || port == 8443;
+  return port == 443 || port == 8443 || port == 9443;
 }
 
 struct ContainerPorts {
@@ -52,6 +52,10 @@ std::string without_comments(std::string text) {
   return text;
 }
 
+bool is_caddyfile(const Json& config) {
+  return text_at(config, "target").ends_with("Caddyfile");
+}
+
 // Caddy redirects for each site that has a host, but neither "http://" nor port 80.
 bool has_automatic_https(const std::string& caddyfile) {
   static const RE2 kSite(R"((?m)^(?:https://\S+|[\w*][\w.*-]*(?::443)?|\{\$\w+(?::[a-z][\w.-]*)?\})(?:,|[ \t]+\{))");
@@ -64,7 +68,7 @@ bool has_redirect(const std::string& settings) {
   static const RE2 kRedirect(
       R"((?i)(?:return\s+30[1278]|rewrite(?:rule)?\s+\S+|redirect(?:\s+\w+)?\s+/)\s+["']?https://)"
       R"((?:\$|%\{)(?:\{)?(?:host|http_host|server_name)|redirect\s+scheme\s+https|)"
-      R"(redirections(?:\.|\W+)entrypoint)");
+      R"(redirections(?:\.|\W+)entrypoint|reverse-proxy\b.*--from\W+[\w-]+(?:\.[\w-]+)+["\s])");
   static const RE2 kAsks(R"((?i)(?:if|cond|unless)\b.*x.forwarded.proto)");
   return RE2::PartialMatch(settings, kRedirect) && !RE2::PartialMatch(settings, kAsks);
 }
@@ -75,29 +79,33 @@ class AddressChecks {
 
   void check(const std::string& name, const Json& service) {
     const ContainerPorts ports = container_ports(service);
-    const bool redirects = redirects_to_https(service);
-    if (redirects || ports.has_tls()) project_.https_proxies.insert(name);
+    // A Caddyfile tells it for certain.
+    const bool has_caddyfile = std::ranges::any_of(list_at(service, "configs"), is_caddyfile);
+    const bool redirects = redirects_to_https(service) || (ports.has_tls() && !has_caddyfile);
+    if (redirects) project_.https_proxies.insert(name);
     const auto hosts = parse_https_label(text_at(object_at(object_at(service, "deploy"), "labels"), kHttpsLabel));
     std::set<int> labelled;
     for (const PublicHost& host : hosts.ok() ? *hosts : std::vector<PublicHost>()) labelled.insert(host.port);
     const int plain = ports.targets.contains(kHttpPort) ? ports.targets.at(kHttpPort) : kHttpPort;
     for (const int port : labelled) {
       std::string fault = fault_of_port(service, ports, port);
-      if (fault.empty() && (redirects || ports.has_tls()) && port == plain)
+      if (fault.empty() && redirects && port == plain)
         fault = fmt::format(
             "but {0} seems to do HTTPS itself. If that port redirects to https://, requests loop for ever. Put the "
-            "label on the service behind {0}. Or make {0} serve plain HTTP without a redirect, and remove its port 443",
-            name);
+            "label on the service behind {0}. Or make {0} serve plain HTTP without a redirect{1}",
+            name, ports.has_tls() ? ", and remove its port 443" : "");
       if (!fault.empty())
         project_.warnings.push_back(fmt::format("{} gets plain HTTP on port {}{}, {}.", name, port,
                                                 project_.places.of(name, "deploy", fmt::format(":{}", port)), fault));
     }
     const size_t networks = std::max<size_t>(object_at(service, "networks").size(), 1) + (labelled.empty() ? 0 : 1) +
                             (ports.tcp.empty() ? 0 : 1);
-    if (networks > 1 && may_listen_on_host_name(name, service))
-      project_.warnings.push_back(
-          fmt::format("{} may listen only on the address of $HOSTNAME, and has several addresses{}. {}.", name,
-                      project_.places.of(name, labelled.empty() ? "ports" : "deploy", kHttpsLabel), kListenEverywhere));
+    const bool checks_own_name = !service.contains("hostname") &&
+                                 json_text(object_at(service, "healthcheck")).find("//" + name) != std::string::npos;
+    if ((networks > 1 || checks_own_name) && may_listen_on_host_name(name, service))
+      project_.warnings.push_back(fmt::format(
+          "{} may listen only on the address of $HOSTNAME, which may not be the one that is called{}. {}.", name,
+          project_.places.of(name, labelled.empty() ? "ports" : "deploy", kHttpsLabel), kListenEverywhere));
   }
 
  private:
@@ -109,8 +117,7 @@ class AddressChecks {
       const auto [known, is_new] = redirecting_.try_emplace(config->first, false);
       if (!is_new) return known->second;
       const std::string text = without_comments(config->second);
-      return known->second =
-                 text_at(entry, "target").ends_with("Caddyfile") ? has_automatic_https(text) : has_redirect(text);
+      return known->second = is_caddyfile(entry) ? has_automatic_https(text) : has_redirect(text);
     });
   }
 
@@ -133,9 +140,10 @@ class AddressChecks {
   // The standalone server of Next.js does, unless its image sets that variable.
   bool may_listen_on_host_name(const std::string& name, const Json& service) const {
     static const RE2 kOfNext(R"("NEXT(?:AUTH|JS)?_\w+":)");
-    static const RE2 kListens(R"((?i)\$\{?HOSTNAME\}?:\d|(?:host|bind|listen|addr\w*|-H|-b)\W{1,4}\$\{?HOSTNAME\b)");
+    static const RE2 kListens(
+        R"((?i)\$\{?HOSTNAME\}?:\d|(?:host|bind|listen|addr\w*|-H|-b)\W{1,4}\$\{?HOSTNAME\b|hostname -i)");
     const Json& environment = object_at(service, "environment");
-    if (environment.contains("HOSTNAME")) return false;
+    if (text_at(environment, "HOSTNAME") == "0.0.0.0" || text_at(environment, "HOSTNAME") == "::") return false;
     const auto build = project_.builds.services.find(name);
     const bool is_built = build != project_.builds.services.end();
     const std::string variables = json_text(environment) + (is_built ? json_text(build->second.definition) : "");

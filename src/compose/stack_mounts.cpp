@@ -179,8 +179,10 @@ class MountTranslator {
     } else if (!flag_at(mount, "read_only")) {
       folders_.insert(source);
     } else if (!is_on_each_node(clean_path(source))) {
-      warn(fmt::format("{} can start only on a node that has {}{}. Copy it into the project, and mount it as ./NAME.",
-                       name_, source, project_.places.of(name_, "volumes", source)));
+      warn(
+          fmt::format("{} can start only on a node that has {}{}. If it is only on your own server, remove the mount. "
+                      "Ship a file from the project as ./NAME, and give a key as a secret.",
+                      name_, source, project_.places.of(name_, "volumes", source)));
     }
   }
 

@@ -184,14 +184,14 @@ class PathTranslator {
     mount_volume(mount, service);
   }
 
-  static std::string volume_advice(const Json& mount, Kind kind) {
+  // A volume over the folder of a single file would hide the image's other files there.
+  std::string volume_advice(const Json& mount, Kind kind) const {
     static const RE2 kOthers("[^a-z0-9]+");
-    const std::string target = clean_path(text_at(mount, "target"));
-    const std::string folder = kind == Kind::kFile ? directory_of(target) : target;
-    std::string key = ascii_lower(last_name(folder));
-    RE2::GlobalReplace(&key, kOthers, "");
-    return fmt::format("mount a named volume, as in \"{0}:{1}\", and add {0} under the top-level \"volumes\"",
-                       key.size() < 2 ? "data" : key, folder == "/" ? "/data" : folder);
+    const std::string target = kind == Kind::kFile ? "/data" : clean_path(text_at(mount, "target"));
+    std::string key = ascii_lower(name_ + "-" + last_name(target));
+    RE2::GlobalReplace(&key, kOthers, "-");
+    return fmt::format(R"({0}mount a named volume, as in "{1}:{2}", and add {1} under the top-level "volumes")",
+                       kind == Kind::kFile ? "give the file a folder of its own, " : "", key, target);
   }
 
   void check_missing(const Json& mount) const {

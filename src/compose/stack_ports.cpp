@@ -129,7 +129,7 @@ class PortTranslator {
     warn(
         fmt::format("{} publishes port {}, which the internet can't reach. For a public address, add the label {}: "
                     "\"HOST:{}\" under its \"deploy\". The load balancer has the certificate, and sends plain HTTP.",
-                    owner.first, published, kHttpsLabel, owner.second));
+                    owner.first, published, kHttpsLabel, owner.second == 443 ? 80 : owner.second));
   }
 
  private:

@@ -74,7 +74,8 @@ class BootCase(lab.LabCase):
         self.push_image("sleeper:1", {})
         folder = pathlib.Path(self.one.folder.name, "shop")
         folder.mkdir(exist_ok=True)
-        compose = {"services": {"db": SLEEPER | {"deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}} | service}}
+        deploy = {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}
+        compose = {"services": {"db": SLEEPER | {"deploy": deploy} | service}}
         (folder / "compose.yaml").write_text(json.dumps(compose))
         self.terrace("apps", "deploy", str(folder))
 

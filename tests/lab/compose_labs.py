@@ -4,6 +4,7 @@ import sys
 
 import lab
 import world
+from data_labs import PLAIN, DataCase
 
 sys.path.append(str(world.ROOT / "tools" / "agree"))
 from compose import readers, run_command  # noqa: E402
@@ -18,6 +19,26 @@ class ComposeUp(lab.LabCase):
         self.assertNotIsInstance(compose, str, compose)
         results = run_command.compare(SEEDS, "docker", compose)
         self.assertEqual({seed: lines for seed, _, lines in results}, {seed: [] for seed in SEEDS})
+
+
+class Endings(DataCase):
+    def test_work_that_is_done_is_not_repeated(self) -> None:
+        self.begin_with_image("-workers=1")
+        box = PLAIN | {"image": "box:1", "volumes": ["data:/data"]}
+
+        def deploy(web: str, seed: str, expect: int = 0) -> None:
+            services = {
+                "web": box | {"command": ["sh", "-c", web], "deploy": {"endpoint_mode": "dnsrr"}},
+                "seed": box | {"command": ["sh", "-c", f"echo {seed} >>/data/log; mkdir /data/once"], "restart": "no"},
+            }
+            self.deploy("shop", services, expect, volumes={"data": {}})
+
+        deploy("sleep 9999", "first")
+        deploy("sleep 8; exit 1", "first", expect=1)
+        deploy("sleep 9999", "second", expect=1)
+        self.assertEqual(self.app("shop")["state"], "rolled back")
+        self.assertEqual([each["state"] for each in self.app("shop")["services"]], ["done", "running"])
+        self.assertEqual(self.read("shop_web", "/data/log"), "first\nsecond\n")
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
-  Cloned FromSource ComposeUp Drill)
+  Cloned FromSource ComposeUp Endings Drill)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
@@ -16,7 +16,7 @@ set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repair
 # These start last, so that no long case runs alone at the end.
 set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
-set(idle_classes Silence KeepingData BadUpdate ComposeUp)
+set(idle_classes Silence KeepingData BadUpdate ComposeUp Endings)
 # These emulate processors, and take two slots.
 set(qemu_classes Machines SharedVolumes VirtualAddresses)
 

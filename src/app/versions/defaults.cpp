@@ -1,6 +1,7 @@
 #include "app/versions/defaults.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include <re2/re2.h>
@@ -49,37 +50,43 @@ bool has_health_check(const Json& service) {
 }
 
 std::set<std::string> words_in(const std::string& text) {
-  static const RE2 kWord(R"(([\w.-]+))");
+  static const RE2 kWord(R"((?:\\[ntr])*([\w][\w.-]*))", RE2::Latin1);  // also after an escape of JSON
   std::set<std::string> words;
   re2::StringPiece rest(text);
   for (std::string word; RE2::FindAndConsume(&rest, kWord, &word);) words.insert(ascii_lower(word));
   return words;
 }
 
-// Returns the words of a health check, and those of the variables that it names.
-std::set<std::string> words_of_check(const Json& service) {
+// Returns the words of a service's health check, and of the variables that it names. A single task may also wait for
+// its own name before it passes the check. But replicas may use that name to find each other.
+std::set<std::string> words_of_start(const Composition& composition, const AppService& typed, const Json& service) {
+  const bool is_single = typed.replicas <= 1 && !typed.is_global();
   std::string text = json_text(object_at(service, "healthcheck"));
-  const std::set<std::string> own = words_in(text);
+  const std::set<std::string> of_check = words_in(text);
   for (const auto& [variable, value] : object_at(service, "environment").items()) {
-    if (own.contains(ascii_lower(variable))) text += " " + json_text(value);
+    if (is_single || of_check.contains(ascii_lower(variable))) text += " " + json_text(value);
   }
+  for (const Json& entry : list_at(service, "configs")) {
+    const auto config = composition.configs.find(text_at(entry, "source"));
+    const std::string file = std::filesystem::path(text_at(entry, "target")).filename().string();
+    if (config != composition.configs.end() && (is_single || of_check.contains(ascii_lower(file))))
+      text += " " + config->second;
+  }
+  if (is_single) text += json_text(list_at(service, "entrypoint")) + json_text(list_at(service, "command"));
   return words_in(text);
 }
 
-// A swarm resolves a service's names only once it is healthy. Replicas may use them to find each other, so those get
-// only the names that their check has.
-void add_own_names(const std::string& app, const std::string& name, const AppService& typed, Json& service) {
+// A swarm resolves a service's names only once it is healthy.
+void add_own_names(const std::string& app, const std::string& name, const AppService& typed, Composition& composition) {
+  Json& service = composition.document["services"][name];
   if (!has_health_check(service) || typed.is_idle() || typed.networks.contains("host")) return;
-  std::set<std::string> names = {name};
+  std::set<std::string> names = {name, app + "_" + name};
+  if (json_text(service["healthcheck"]).find("tasks.") != std::string::npos) names.insert("tasks." + name);
   for (const Json& network : object_at(service, "networks")) {
     for (const std::string& alias : strings_at(network, "aliases")) names.insert(alias);
   }
-  const std::set<std::string> words = words_of_check(service);
-  if (typed.replicas > 1 || typed.is_global())
-    std::erase_if(names, [&](const std::string& each) { return !words.contains(ascii_lower(each)); });
-  for (const std::string& each : {app + "_" + name, "tasks." + name}) {
-    if (words.contains(ascii_lower(each))) names.insert(each);
-  }
+  const std::set<std::string> words = words_of_start(composition, typed, service);
+  std::erase_if(names, [&](const std::string& each) { return !words.contains(ascii_lower(each)); });
   names.erase(text_at(service, "hostname"));  // Docker writes it into /etc/hosts
   for (const std::string& entry : strings_at(service, "extra_hosts"))
     names.erase(entry.substr(0, entry.find_first_of(":=")));
@@ -142,7 +149,7 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
   for (const auto& [name, typed] : read_services(composition)) {
     if (!version.defaults.contains(name)) continue;
     Json& service = composition.document["services"][name];
-    add_own_names(app, name, typed, service);
+    add_own_names(app, name, typed, composition);
     add_keepalive(typed, service);
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
@@ -150,8 +157,7 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
 }
 
 Composition with_own_names(const std::string& app, Composition composition) {
-  for (const auto& [name, typed] : read_services(composition))
-    add_own_names(app, name, typed, composition.document["services"][name]);
+  for (const auto& [name, typed] : read_services(composition)) add_own_names(app, name, typed, composition);
   return composition;
 }
 

@@ -47,7 +47,7 @@ class RequestWait {
     const AppReport* app = find_app(report, app_);
     if (app != nullptr && app->request == request_) {
       show_services(*app);
-      if (shows_output_) show_failed_tasks(*app);
+      if (shows_output_ && app->state != AppState::kRemoving) show_failed_tasks(*app);
       if (app->is_ended) ended = *app;
       if (app->is_ended) return Poll::kDone;
     } else {
@@ -153,6 +153,9 @@ void report_success(Reporter& reporter, const AppReport& app) {
          {kNoServers, kClosedPort, kOneAddress, kRepeats, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
+    if (each.phase == ServicePhase::kDone && !each.ports.empty())
+      warnings.insert(fmt::format(
+          "{} has ended with 0, so nothing answers on its ports. A server must stay in the foreground.", each.name));
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
     if (each.phase != ServicePhase::kDone && each.running < each.desired)
       warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,

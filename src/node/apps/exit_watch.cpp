@@ -1,6 +1,8 @@
 #include "node/apps/exit_watch.h"
 
+#include <algorithm>
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -36,15 +38,25 @@ Task<Result<ExitWatch::Exit, DockerError>> ExitWatch::inspect(std::string contai
   const DockerEngine::Response inspected = co_await docker_.get(path);
   if (!inspected.ok()) co_return Failure{inspected.error()};
   const bool is_of_node = has_ended_with_node(*inspected, std::chrono::seconds(boot_time(files_, root_)));
-  Exit exit{container, is_of_node ? kEndedWithNode : exit_cause(*inspected), now};
+  Exit exit{container, is_of_node ? kEndedWithNode : exit_cause(*inspected),
+            aws::timestamp_at(object_at(*inspected, "State"), "FinishedAt"), now};
   if (!exit.cause.empty())
     exit.ender = flag_at(object_at(*inspected, "State"), "OOMKilled") ? Ender::kItself : Ender::kDocker;
   co_return exit;
 }
 
-Task<Status<>> ExitWatch::find_enders(Duration now) {
+std::vector<std::string> ExitWatch::latest_tasks() const {
+  std::vector<std::string> tasks;
+  for (const auto& [task, exit] : exits_) tasks.push_back(task);
+  std::ranges::stable_sort(tasks, std::greater(), [&](const std::string& task) { return exits_.at(task).finished; });
+  tasks.resize(std::min(tasks.size(), kMaxReportedTasks));
+  return tasks;
+}
+
+Task<Status<>> ExitWatch::find_enders(std::vector<std::string> tasks, Duration now) {
   std::optional<int64_t> until;  // by Docker's clock: it would wait for a later time
-  for (auto& [task, exit] : exits_) {
+  for (const std::string& task : tasks) {
+    Exit& exit = exits_.at(task);
     if (exit.ender != Ender::kNotTold || now - exit.seen < kTimeAfterExit) continue;
     if (!until) {
       const DockerEngine::Response info = co_await docker_.get("/info");
@@ -62,8 +74,9 @@ Task<Status<>> ExitWatch::find_enders(Duration now) {
 }
 
 Task<Status<>> ExitWatch::update(WorkerReport& report, Duration now) {
-  std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}, {"status", {"exited"}}});
-  path += fmt::format("&limit={}", kMaxReportedExits);
+  // Docker's own limit would leave out the oldest containers, which may be the last to exit.
+  const std::string path =
+      docker_path("/containers/json", {{"label", {kTaskIdLabel}}, {"status", {"exited"}}}) + "&all=1";
   const DockerEngine::Response containers = co_await docker_.get(path);
   if (!containers.ok()) co_return Failure{containers.error().message};
   std::map<std::string, Exit> exits;
@@ -77,11 +90,13 @@ Task<Status<>> ExitWatch::update(WorkerReport& report, Duration now) {
     if (exit.ok()) exits[task] = std::move(*exit);  // or else Docker has just removed it
   }
   exits_ = std::move(exits);
-  const Status<> found = co_await find_enders(now);
+  const std::vector<std::string> latest = latest_tasks();
+  const Status<> found = co_await find_enders(latest, now);
   report.exits.clear();
   std::map<std::string, Ender>& enders = report.enders.emplace();
-  for (const auto& [task, exit] : exits_) {
-    report.exits[task] = exit.cause;
+  for (const std::string& task : latest) {
+    const Exit& exit = exits_.at(task);
+    if (report.exits.size() < kMaxReportedExits) report.exits[task] = exit.cause;
     if (exit.ender != Ender::kNotTold) enders[task] = exit.ender;
   }
   co_return found;

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/file_system.h"
@@ -28,12 +29,15 @@ class ExitWatch {
   struct Exit {
     std::string container;
     std::string cause;
+    Duration finished{0};  // by Docker's clock
     Duration seen{0};
     Ender ender = Ender::kNotTold;
   };
 
   Task<Result<Exit, DockerError>> inspect(std::string container, Duration now);
-  Task<Status<>> find_enders(Duration now);
+  // Returns the tasks that a report has room for, the last to exit first.
+  std::vector<std::string> latest_tasks() const;
+  Task<Status<>> find_enders(std::vector<std::string> tasks, Duration now);
 
   DockerEngine& docker_;
   FileSystem& files_;

@@ -40,6 +40,7 @@ class Warnings(unittest.TestCase):
             (public(volumes=[CADDY]), {"Caddyfile": "shop.example.com {\n}\n"}, "loop"),
             (public(volumes=[NGINX]), {"nginx.conf": REDIRECT % ""}, "loop"),
             (public(command=["--entrypoints.web.http.redirections.entrypoint.to=websecure"]), {}, "loop"),
+            (public(command="caddy reverse-proxy --from shop.example.com --to app:80"), {}, "loop"),
             (public(8080, ports=["8080:80"]), {}, "container's port, 80"),
             (public(443), {}, "plain HTTP"),
             (public(5432), {}, "another protocol"),
@@ -59,7 +60,7 @@ class Warnings(unittest.TestCase):
 
     def test_the_advised_edits_get_none(self) -> None:
         for web, files in [
-            (public(volumes=[CADDY]), {"Caddyfile": ":80 {\n}\n"}),
+            (public(volumes=[CADDY], ports=["443:443"]), {"Caddyfile": ":80 {\n}\n"}),
             (public(volumes=[CADDY]), {"Caddyfile": "http://shop.example.com {\n}\n"}),
             (public(volumes=[NGINX]), {"nginx.conf": REDIRECT % "if ($http_x_forwarded_proto = http)"}),
             (public(ports=["8080:80"]), {}),
@@ -78,7 +79,8 @@ class Warnings(unittest.TestCase):
     def test_a_health_check_reaches_its_service_by_each_name(self) -> None:
         web = {"image": "web:1", "container_name": "box", "networks": {"default": {"aliases": ["alias"]}}}
         web |= {"healthcheck": {"test": "wget $$URL"}, "environment": {"URL": "http://Alias:80/"}}
-        for replicas, names in (1, ["alias", "box", "web"]), (2, ["alias"]):
+        web |= {"command": "serve --leader=box:80"}
+        for replicas, names in (1, ["alias", "box"]), (2, ["alias"]):
             result = self.check({"services": {"web": web | {"deploy": {"replicas": replicas}}}})
             self.assertEqual(result["stack"]["services"]["web"]["extra_hosts"], [f"{each}:0.0.0.0" for each in names])
 

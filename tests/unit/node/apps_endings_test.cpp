@@ -52,6 +52,9 @@ TEST(AppsEndings, OnlyATaskThatHasEndedByItselfStaysEnded) {
     EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kNotTold)}), Ending::kUndecided);
     for (const Ender ender : {Ender::kDocker, Ender::kUnsure})
       EXPECT_EQ(ending(service, {ended(TaskState::kComplete, ender)}), Ending::kStopped);
+    service.labels[kSupervisedLabel] = kNeededServer;
+    EXPECT_EQ(ending(service, {ended(TaskState::kComplete)}), Ending::kStopped);
+    service.labels[kSupervisedLabel] = kStatedRestart;
     service.labels[compose::kHttpsLabel] = "shop.example.com:80";
     EXPECT_EQ(ending(service, {ended(TaskState::kComplete)}), Ending::kStopped);
   }
@@ -59,6 +62,7 @@ TEST(AppsEndings, OnlyATaskThatHasEndedByItselfStaysEnded) {
   EXPECT_EQ(ending(never, {ended(TaskState::kFailed)}), Ending::kFailed);
   EXPECT_EQ(ending(never, {ended(TaskState::kFailed, Ender::kUnsure)}), Ending::kStopped);
   EXPECT_EQ(ending(never, {ended(TaskState::kShutdown)}), Ending::kStopped);
+  EXPECT_EQ(ending(never, {ended(TaskState::kRejected)}), Ending::kStopped);
 }
 
 TEST(AppsEndings, OlderAgentsAndTheirServicesEndAsBefore) {
@@ -77,6 +81,18 @@ TEST(AppsEndings, RetriesCountFailuresAndNoDrains) {
   EXPECT_EQ(ending(service, {drained, drained, drained}), Ending::kStopped);
   EXPECT_EQ(ending(service, {failed, drained, failed}), Ending::kStopped);
   EXPECT_EQ(ending(service, {failed, failed, drained, failed}), Ending::kFailed);
+}
+
+TEST(AppsEndings, ADeployStartsWhatIsGivenUpAndADoneReplicaIsNotMissing) {
+  const auto view_of = [](const DockerView& docker) { return applications_in(docker, seconds(100)).at("shop").at(0); };
+  DockerView docker{{supervised(RestartCondition::kOnFailure, 1)},
+                    {ended(TaskState::kFailed), ended(TaskState::kFailed)}};
+  EXPECT_EQ(view_of(docker).phase, ServicePhase::kFailed);
+  EXPECT_TRUE(view_of(docker).has_ended_tasks);
+  docker.services[0].replicas = 2;
+  docker.tasks = {ended(TaskState::kComplete),
+                  {.service_id = "s", .slot = 2, .state = TaskState::kRunning, .desired = TaskState::kRunning}};
+  EXPECT_EQ(view_of(docker).running, view_of(docker).desired);
 }
 
 TEST(AppsEndings, ADoneServiceLosesItsReplicasBeforeDockerWouldRunItAgain) {

@@ -118,13 +118,14 @@ TEST_F(AppsSchedule, StartsOnlyTheNewestMissedTimeWithinAnHour) {
 TEST(AppsRuns, ARunIsItsServiceWithoutPortsAliasesAndRestarts) {
   const Json service = Json::parse(R"({"ID": "s", "Spec": {"Name": "shop_web", "Labels": {"terrace.deploy": "d"},
       "Mode": {"Global": {}}, "EndpointSpec": {"Ports": [{"PublishedPort": 80}]}, "TaskTemplate": {
-      "ContainerSpec": {"Image": "a@1", "Args": ["serve"]}, "Networks": [{"Target": "n", "Aliases": ["web"]}]}}})");
+      "ContainerSpec": {"Image": "a@1", "Args": ["serve"], "Hosts": ["0.0.0.0 web", "0.0.0.0 ads"]},
+      "Networks": [{"Target": "n", "Aliases": ["web"]}]}}})");
   EXPECT_EQ(run_spec({"shop", "1", "web", RunKind::kManual, "v1", {"echo", "$HOME; a"}}, parse_service(service)),
             Json::parse(R"({
       "Name": "shop_run_1", "Labels": {"terrace.run": "1"}, "Mode": {"Replicated": {"Replicas": 1}},
       "EndpointSpec": {"Mode": "dnsrr"}, "TaskTemplate": {"RestartPolicy": {"Condition": "none"},
       "Networks": [{"Target": "n"}], "ContainerSpec": {"Image": "a@1", "Args": ["echo", "$HOME; a"],
-      "Labels": {"terrace.run": "1"}, "Healthcheck": {"Test": ["NONE"]}}}})"));
+      "Hosts": ["0.0.0.0 ads"], "Labels": {"terrace.run": "1"}, "Healthcheck": {"Test": ["NONE"]}}}})"));
 }
 
 TEST(AppsRuns, ADeployWaitsForItsMigrationAndALaterOneWaitsToo) {

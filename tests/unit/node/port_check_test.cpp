@@ -1,4 +1,4 @@
-// Tests what a worker reads from Docker and /proc to find closed ports.
+// Tests what a worker reads from Docker and /proc to find closed ports, and who has ended a task.
 #include "node/apps/port_check.h"
 
 #include <gmock/gmock.h>
@@ -6,6 +6,7 @@
 
 #include "base/curl_network.h"
 #include "docker/labels.h"
+#include "node/apps/exit_watch.h"
 #include "support/memory_file_system.h"
 #include "support/scripted_network.h"
 
@@ -53,6 +54,28 @@ class PortCheckOfOneTask : public testing::Test {
   DockerEngine docker_{network_, processes_, "/run/docker.sock"};
   PortCheck check_{docker_, files_};
 };
+
+TEST_F(PortCheckOfOneTask, TheOldestContainerGetsItsEnderAmongManyThatHaveExited) {
+  network_.otherwise([](const HttpRequest& request) -> HttpResult {
+    const auto has = [&](const char* text) { return request.url.find(text) != std::string::npos; };
+    nlohmann::json body{{"Action", "die"}, {"SystemTime", "2027-01-01T00:01:00Z"}};
+    body["State"]["FinishedAt"] = has("/containers/oldest/") ? "2027-01-01T00:00:50Z" : "2027-01-01T00:00:00Z";
+    if (has("/containers/json")) body = nlohmann::json::array();
+    for (int each = 300; each >= 0 && has("/containers/json"); --each) {
+      const std::string id = each == 0 ? "oldest" : std::to_string(each);
+      body.push_back({{"Id", id}, {"Labels", {{kTaskIdLabel, id}}}});
+    }
+    if (!has("/_ping")) request.on_body(body.dump());
+    return HttpResponse{200, {}, ""};
+  });
+  ExitWatch watch(docker_, files_, "/");
+  WorkerReport report;
+  for (const int second : {0, 4}) {
+    ASSERT_TRUE(loop_.run(watch.update(report, std::chrono::seconds(second))).ok());
+    EXPECT_EQ(parse_worker_report(to_text(report)).enders.value().contains("oldest"), second > 0);
+  }
+  EXPECT_TRUE(report.exits.contains("oldest"));
+}
 
 TEST_F(PortCheckOfOneTask, ReadsOpenPortsOnceInHalfAMinute) {
   EXPECT_THAT(*find_closed({80, 81}, 0), IsEmpty());

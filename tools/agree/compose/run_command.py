@@ -29,7 +29,7 @@ import lab  # type: ignore[import-not-found]
 import swarm  # type: ignore[import-not-found]
 from compose import readers, run_generator
 from compose.run_generator import SHIPPED, Project
-from compose.run_judge import RESTART, Step, differences
+from compose.run_judge import EDIT, RESTART, Step, differences
 
 PROJECTS_OF_A_LAB = 15
 RESTARTS = ("docker", "reboot", "kill")
@@ -98,7 +98,8 @@ class Side:
 def containers_of(cluster: swarm.Swarm) -> list[str]:
     labels = "com.docker.compose.project", "com.docker.compose.service", "com.docker.swarm.service.name"
     line = " ".join(f'{{{{.Label "{each}"}}}}' for each in labels)
-    return cluster.run("exec", f"-node={WORKER}", "docker", "ps", f"--format={line}", expect=None).splitlines()
+    listed: str = cluster.run("exec", f"-node={WORKER}", "docker", "ps", f"--format={line}", expect=None)
+    return listed.splitlines()
 
 
 def restart_node(cluster: swarm.Swarm, how: str) -> None:
@@ -138,7 +139,7 @@ def compare(seeds: list[int], how: str, compose: pathlib.Path) -> Iterator[tuple
         pairs = [(Side(cluster, logs, each, compose), Side(cluster, logs, each, None)) for each in projects]
         sides = [side for pair in pairs for side in pair]
         take_step(cluster, sides, "the first start", lambda: list(pool.map(lambda each: each.start(False), sides)))
-        take_step(cluster, sides, "the edit", lambda: list(pool.map(lambda each: each.start(True), sides)))
+        take_step(cluster, sides, EDIT, lambda: list(pool.map(lambda each: each.start(True), sides)))
         take_step(cluster, sides, RESTART, lambda: restart_node(cluster, how))
         for theirs, ours in pairs:
             steps = zip(theirs.steps, ours.steps, strict=True)

@@ -18,7 +18,8 @@ MOUNTS = {"/named": "{name}-data:/named", "/anonymous": "/anonymous", "/made": "
 SHIPPED = "/shipped"
 PRELUDE = """note() { echo "$*" >>/log/events; }
 look_up() { if wget -qO- "http://$1:1/" 2>&1 | grep -q 'bad address'; then r=no; else r=yes; fi; note name $ME $1 $r; }
-mark() { note kept $ME $1 $(cat $1/marks | wc -l); if echo x >>$1/marks; then r=yes; else r=no; fi; note wrote $ME $1 $r; }
+mark() { note kept $ME $1 $(cat $1/marks | wc -l)
+  if echo x >>$1/marks; then r=yes; else r=no; fi; note wrote $ME $1 $r; }
 note start $ME"""
 
 

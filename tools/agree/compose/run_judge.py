@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from compose.run_generator import COMPLETED, HEALTHY, STARTED, Project
 
-RESTART = "the node's restart"
+EDIT, RESTART = "the edit", "the node's restart"
 REACHED = {STARTED: "start {}", HEALTHY: "ready {}", COMPLETED: "end {} 0"}
 
 
@@ -45,10 +45,20 @@ def guarantees(project: Project, step: Step) -> Iterator[str]:
                 yield f"{name} starts after {other} has reached {condition}"
 
 
+def without_repeated_work(project: Project, step: Step) -> Step:
+    """Each `up` starts the exited containers. Here an unchanged service stays untouched, but for a migration."""
+    services = project.services.values()
+    migrations = {name for each in services for name, condition in each.dependencies.items() if condition == COMPLETED}
+    done = {each.name for each in services if not each.is_server and not each.is_edited} - migrations
+    return dataclasses.replace(step, events=[each for each in step.events if each.split()[1] not in done])
+
+
 def differences(project: Project, compose: Step, cluster: Step) -> Iterator[str]:
     if compose.error or cluster.error:
         yield f"Compose fails: {compose.error}" if compose.error else f"the deploy fails: {cluster.error}"
         return
+    if compose.name == EDIT:
+        compose = without_repeated_work(project, compose)
     for name, service in project.services.items():
         theirs, ours = compose.events.count(f"start {name}"), cluster.events.count(f"start {name}")
         runs = name in compose.running

@@ -15,6 +15,7 @@
 #include "docker/labels.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
+#include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/volumes/holds.h"
@@ -22,6 +23,9 @@
 namespace terrace::node {
 
 namespace {
+
+// The last good version, on a service that was done in it. Like kDoneLabel, it is no part of a rendering's id.
+constexpr const char* kDoneInLabel = "terrace.done-in";
 
 void add_image_and_labels(const AdditionFacts& facts, const std::string& name, const AppService& service,
                           ServiceAddition& addition) {
@@ -39,6 +43,16 @@ void add_image_and_labels(const AdditionFacts& facts, const std::string& name, c
     return;
   addition.labels[kSupervisedLabel] = version.ending.contains(name) ? kDefaultRestart : kStatedRestart;
   addition.shows_fingerprint = true;
+}
+
+// Under Compose, the exit of such a service fails `up`, whatever its code is.
+void mark_needed_servers(const AppServices& services, ServiceAdditions& all) {
+  for (const auto& [name, service] : services) {
+    for (const auto& [other, condition] : service.dependencies) {
+      if (condition == Condition::kHealthy && all.contains(other) && all.at(other).labels.contains(kSupervisedLabel))
+        all.at(other).labels[kSupervisedLabel] = kNeededServer;
+    }
+  }
 }
 
 void add_holds_and_locks(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
@@ -89,6 +103,25 @@ void spare_services(const AdditionFacts& facts, ServiceAdditions& all) {
   }
 }
 
+// A rollback does not repeat work that the good version has done. It may not be able to run twice.
+void remember_done_services(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
+  const AppRecord& record = facts.record;
+  for (const Service& service : facts.docker.services) {
+    const auto view = std::ranges::find(facts.running, service.name, &ServiceView::name);
+    if (service.app != facts.app || !all.contains(service.name) || view == facts.running.end()) continue;
+    const bool is_done = view->phase == ServicePhase::kDone && service.is_replicated();
+    const std::string done_in =
+        is_done && view->version == record.good.version ? view->version : label_text(service.labels, kDoneInLabel);
+    if (done_in.empty() || done_in != record.good.version) continue;
+    Labels& labels = all.at(service.name).labels;
+    labels[kDoneInLabel] = done_in;
+    const Scales& scales = record.target.scales;
+    if (record.phase == AppPhase::kRollingBack && labels.contains(kSupervisedLabel))
+      labels[kDoneLabel] =
+          std::to_string(scales.contains(service.name) ? scales.at(service.name) : services.at(service.name).replicas);
+  }
+}
+
 // A new service may get the volume, the port or the host of one that the version no longer has.
 bool may_take_over(const AppService& service) {
   return !service.mounts.empty() || !service.ports.empty() || service.labels.contains(compose::kHttpsLabel);
@@ -100,8 +133,10 @@ ServiceAdditions additions_for(const AdditionFacts& facts) {
   const AppServices services = read_services(facts.composition);
   ServiceAdditions all;
   for (const auto& [name, service] : services) add_image_and_labels(facts, name, service, all[name]);
+  mark_needed_servers(services, all);
   add_holds_and_locks(facts, services, all);
   spare_services(facts, all);
+  remember_done_services(facts, services, all);
   return all;
 }
 
@@ -116,8 +151,7 @@ RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole,
   for (const ServiceView& each : running) {
     phases[each.name] = each.phase;
     has_retiring = has_retiring || !services.contains(each.name);
-    if (is_deploy && services.contains(each.name) && each.phase == ServicePhase::kDone &&
-        (each.version != record.target.version || has_new_volumes))
+    if (is_deploy && services.contains(each.name) && each.phase == ServicePhase::kDone && has_new_volumes)
       plan.changing.insert(each.name);
   }
   for (const auto& [name, service] : services) {

@@ -68,6 +68,13 @@ std::vector<std::string> service_names(const Composition& composition) {
   return names;
 }
 
+bool has_members(const Json& object, const Json& members) {
+  for (const auto& [key, value] : members.items()) {
+    if (object_at(object, key.c_str()) != value) return false;
+  }
+  return true;
+}
+
 // Returns whether a task of a removed service still has one of the volumes open.
 bool is_still_open(const DockerView& docker, const std::set<std::string>& volumes) {
   std::set<std::string> services;
@@ -328,17 +335,19 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
   }
 }
 
-// Returns the TaskTemplate of each service whose task is done or given up, by the service's name.
+// For each service whose task is done or given up, returns the parts of its spec with which Docker starts no task.
 std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& app) const {
-  std::map<std::string, Json> tasks;
+  std::map<std::string, Json> parts;
   for (const ServiceView& view : parts_.observed.services(app)) {
-    if ((view.phase != ServicePhase::kFailed && view.phase != ServicePhase::kDone) || !view.has_ended_tasks) continue;
+    const bool is_done = view.phase == ServicePhase::kDone;
+    if ((view.phase != ServicePhase::kFailed && !is_done) || !view.has_ended_tasks) continue;
     for (const Service& service : parts_.observed.docker().services) {
-      if (service.full_name == app + "_" + view.name && service.is_replicated() && service.replicas > 0)
-        tasks[view.name] = service.task_template();
+      if (service.full_name != app + "_" + view.name || !service.is_replicated() || service.replicas == 0) continue;
+      parts[view.name]["TaskTemplate"] = service.task_template();
+      if (is_done) parts[view.name]["Mode"] = object_at(service.spec, "Mode");  // a new replica must not run twice
     }
   }
-  return tasks;
+  return parts;
 }
 
 // Does what `docker stack deploy` cannot: adds the settings that it drops, labels the spared services, starts an
@@ -361,7 +370,9 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
     ports.merge(host_ports(service));
     Json spec = with_api_settings(service.spec, rendering.api_settings[service.name]);
     if (rendering.spared.contains(service.name)) spec["Labels"].update(rendering.spared[service.name]);
-    if (!rendering.spared.contains(service.name) && spec["TaskTemplate"] == abandoned[service.name]) run_again(spec);
+    if (!rendering.spared.contains(service.name) && abandoned.contains(service.name) &&
+        has_members(spec, abandoned.at(service.name)))
+      run_again(spec);
     if (spec == service.spec) continue;
     path = service.update_path();
     const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));

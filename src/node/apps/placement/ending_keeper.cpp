@@ -17,7 +17,13 @@ namespace {
 
 constexpr Duration kRevivalDelay = std::chrono::seconds(4);       // with the next pass, about Docker's restart delay
 constexpr Duration kTimeToBeginUpdate = std::chrono::seconds(1);  // until then, the tasks are those of the last spec
+// A node that keeps rejecting one replica must not keep replacing the others.
+constexpr Duration kDelayAfterRejection = std::chrono::minutes(10);
 constexpr Duration kEnderTimeout = std::chrono::seconds(30);
+
+bool has_task(const std::vector<Slot>& slots) {
+  return std::ranges::any_of(slots, [](const Slot& slot) { return slot.task->should_run(); });
+}
 
 // Returns how long to wait before a service gets new tasks, by a key for each slot that needs one.
 std::map<std::string, Duration> gaps_of(const Service& service, const std::vector<Slot>& slots) {
@@ -25,7 +31,8 @@ std::map<std::string, Duration> gaps_of(const Service& service, const std::vecto
   if (service.labels.contains(kDoneLabel)) return gaps;
   for (const Slot& slot : slots) {
     const Ending ending = ending_of(service, slot);
-    if (ending == Ending::kStopped) gaps[slot.task->id] = kRevivalDelay;
+    if (ending == Ending::kStopped)
+      gaps[slot.task->id] = has_not_run(*slot.task) && has_task(slots) ? kDelayAfterRejection : kRevivalDelay;
     if (ending == Ending::kUndecided) gaps[slot.task->id] = kEnderTimeout;
   }
   // Docker forgets the tasks of a node that has left.
@@ -35,11 +42,10 @@ std::map<std::string, Duration> gaps_of(const Service& service, const std::vecto
 
 // A new update would make Docker forget that the last one has failed, and go on with the other replicas.
 bool may_update(const Service& service, const AppRecord& record, const std::vector<Slot>& slots) {
-  const bool has_task = std::ranges::any_of(slots, [](const Slot& slot) { return slot.task->should_run(); });
   if (service.update.is_done()) return true;
-  if (service.update.state == UpdateState::kUpdating) return !has_task;
+  if (service.update.state == UpdateState::kUpdating) return !has_task(slots);
   const auto is_undecided = [&](const Slot& slot) { return ending_of(service, slot) == Ending::kUndecided; };
-  return !has_task && (has_ended(record.phase) || std::ranges::any_of(slots, is_undecided));
+  return !has_task(slots) && (has_ended(record.phase) || std::ranges::any_of(slots, is_undecided));
 }
 
 }  // namespace

@@ -1,5 +1,9 @@
 #include "node/apps/runs/run_services.h"
 
+#include <algorithm>
+#include <set>
+
+#include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volumes.h"
@@ -12,6 +16,18 @@ using Json = nlohmann::json;
 
 constexpr int kStartFailed = 128;  // Docker's own code for a container that it could not start, as on a full disk
 constexpr int kKilled = 137;       // the exit code after SIGKILL, as for lack of memory
+
+// Its service's names must lead a run to that service, and not to itself. See app/versions/defaults.h.
+void drop_own_names(const Service& service, Json& task) {
+  std::set<std::string> names = {service.name, service.full_name, "tasks." + service.name};
+  for (const Json& network : list_at(task, "Networks")) {
+    for (const std::string& alias : strings_at(network, "Aliases")) names.insert(alias);
+  }
+  if (list_at(task["ContainerSpec"], "Hosts").empty()) return;
+  std::erase_if(task["ContainerSpec"]["Hosts"].get_ref<Json::array_t&>(), [&](const Json& entry) {
+    return std::ranges::any_of(names, [&](const std::string& name) { return entry == "0.0.0.0 " + name; });
+  });
+}
 
 void read_run_task(const SwarmTask& task, RunTask& run) {
   const TaskState state = task.state;
@@ -34,6 +50,7 @@ void read_run_task(const SwarmTask& task, RunTask& run) {
 Json run_spec(const Run& run, const Service& service) {
   Json task = service.task_template();
   task["RestartPolicy"] = {{"Condition", "none"}};
+  drop_own_names(service, task);
   if (task.contains("Networks")) {
     for (Json& network : task["Networks"]) network.erase("Aliases");
   }

@@ -19,7 +19,7 @@ bool is_supervised(const Service& service) {
 Ending ending_with_zero(const Service& service, const SwarmTask& task) {
   if (service.is_job() || service.labels.contains(kDoneLabel)) return Ending::kDone;
   if (service.task.restart == RestartCondition::kAny) return Ending::kNone;
-  if (service.labels.contains(compose::kHttpsLabel) || task.ender == Ender::kDocker) return Ending::kStopped;
+  if (is_never_done(service) || task.ender == Ender::kDocker) return Ending::kStopped;
   if (task.ender == Ender::kItself || !is_supervised(service)) return Ending::kDone;
   if (task.ender == Ender::kNotTold) return Ending::kUndecided;
   // With an older agent, each service ends as it did before.
@@ -27,15 +27,10 @@ Ending ending_with_zero(const Service& service, const SwarmTask& task) {
   return task.ender == Ender::kOldAgent && is_stated ? Ending::kDone : Ending::kStopped;
 }
 
-bool is_own_failure(const SwarmTask& task) {
-  const bool was_stopped = task.ender == Ender::kDocker || task.ender == Ender::kUnsure;
-  return task.state == TaskState::kRejected || !was_stopped || task.error.starts_with(kStartError);
-}
-
 // Docker keeps five tasks of a slot. If all are failures, nothing shows that a drain has taken a retry.
 bool has_retries_left(const Service& service, const Slot& slot) {
   const auto is_failure = [](const SwarmTask* task) {
-    return task->state == TaskState::kRejected || (task->state == TaskState::kFailed && task->error != kEndedWithNode);
+    return task->state == TaskState::kFailed && task->error != kEndedWithNode && !has_not_run(*task);
   };
   const auto failures = std::ranges::count_if(slot.all, is_failure);
   return std::cmp_less(failures, slot.all.size()) && std::cmp_less_equal(failures, service.task.max_attempts);
@@ -52,9 +47,21 @@ Ending ending_of(const Service& service, const Slot& slot) {
   const bool is_given_up = service.task.restart == RestartCondition::kNone || service.task.max_attempts > 0;
   if (!is_given_up || !is_supervised(service) || !service.is_replicated())
     return has_failed ? Ending::kFailed : Ending::kNone;
-  if (!has_failed || task.error == kEndedWithNode) return Ending::kStopped;
-  if (service.task.restart == RestartCondition::kNone) return is_own_failure(task) ? Ending::kFailed : Ending::kStopped;
-  return has_retries_left(service, slot) ? Ending::kStopped : Ending::kFailed;
+  if (!has_failed || has_not_run(task) || task.error == kEndedWithNode) return Ending::kStopped;
+  const bool starts_again = service.task.restart == RestartCondition::kNone
+                                ? task.ender == Ender::kDocker || task.ender == Ender::kUnsure
+                                : has_retries_left(service, slot);
+  return starts_again ? Ending::kStopped : Ending::kFailed;
+}
+
+bool is_never_done(const Service& service) {
+  return !service.is_job() &&
+         (service.task.restart == RestartCondition::kAny || service.labels.contains(compose::kHttpsLabel) ||
+          label_text(service.labels, kSupervisedLabel) == kNeededServer);
+}
+
+bool has_not_run(const SwarmTask& task) {
+  return task.state == TaskState::kRejected || task.error.starts_with(kStartError);
 }
 
 bool is_done(const Service& service, const SwarmTask& task) {

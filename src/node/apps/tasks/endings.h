@@ -8,6 +8,9 @@
 
 namespace terrace::node {
 
+// The value of kSupervisedLabel on a service that another one needs healthy.
+inline constexpr const char* kNeededServer = "server";
+
 enum class Ending : uint8_t {
   kNone,  // the slot has a task, or is not judged
   kDone,
@@ -17,6 +20,12 @@ enum class Ending : uint8_t {
 };
 
 Ending ending_of(const Service& service, const Slot& slot);
+
+// Returns whether the service is restarted after each exit with 0.
+bool is_never_done(const Service& service);
+
+// Returns whether a task's node has rejected it, or could not start its container.
+bool has_not_run(const SwarmTask& task);
 
 // Returns whether a task has exited with 0, and that is the end of its work.
 bool is_done(const Service& service, const SwarmTask& task);

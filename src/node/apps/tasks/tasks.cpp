@@ -71,7 +71,7 @@ struct TaskIndex {
 // cut never counts, and a failed start, as on a full disk, only while the replica does not run.
 bool has_ended_by_itself(const SwarmTask& task, const Slot& slot) {
   const std::string& error = task.error;
-  if (task.state == TaskState::kRejected || error.starts_with(kStartError)) return !slot.task->is_running();
+  if (has_not_run(task)) return !slot.task->is_running();
   return task.has_exited() && error != kEndedWithNode;
 }
 
@@ -180,8 +180,8 @@ class Tasks {
     return has_ended_by_itself(task, slot) && !error_of(task).empty();
   }
   bool has_completed_at_once(const SwarmTask& task) const {
-    return task.state == TaskState::kComplete && service_.task.restart == RestartCondition::kAny &&
-           !service_.is_job() && task.status_time - task.created < kShortestWork;
+    return task.state == TaskState::kComplete && is_never_done(service_) &&
+           task.status_time - task.created < kShortestWork;
   }
   // The tasks of earlier versions stay in Docker's history.
   bool is_current(const SwarmTask& task) const { return is_of(task, service_.task) || is_of_update(task); }
@@ -248,8 +248,9 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   // Docker may start a job's failed task again in spite of its policy.
   if (is_job && counts.done < view.desired && tasks.failures() > service.task.max_attempts * view.desired)
     ++counts.failed;
-  view.has_ended_tasks = is_job || counts.done + counts.undecided > 0 ||
-                         (restart == RestartCondition::kNone && counts.live < view.desired);
+  view.has_ended_tasks =
+      is_job || counts.done + counts.undecided > 0 ||
+      ((restart == RestartCondition::kNone || service.task.max_attempts > 0) && counts.live < view.desired);
   if (counts.undecided > 0) return;
   const std::string error = tasks.newest_error();
   // Docker starts an update shortly after accepting it.
@@ -274,6 +275,7 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   } else {
     view.why = error.empty() && counts.stopped > 0 ? "its task was stopped, and starts again" : error;
   }
+  if (!is_job && counts.done < view.desired) view.desired -= counts.done;  // those replicas are not missing
 }
 
 // Docker starts an update shortly after accepting it. Until then, the old tasks run.

@@ -60,7 +60,7 @@ void parse_starts_and_ends(const Json& document, WorkerReport& report) {
   for (const auto& [task, word] : object_at(document, "enders").items()) {
     const auto* const known =
         std::ranges::find_if(kEnderWords, [&own = word](const char* each) { return own == each; });
-    if (report.enders && known != kEnderWords.end() && report.enders->size() < kMaxReportedExits)
+    if (report.enders && known != kEnderWords.end() && report.enders->size() < kMaxReportedTasks)
       (*report.enders)[task] = static_cast<Ender>(known - kEnderWords.begin());
   }
   const Json& open = object_at(document, "open_ports");
@@ -193,7 +193,10 @@ std::string exit_cause(const Json& container) {
                                            : "unhealthy: its health check printed: " +
                                                  one_line(to_utf8(output.substr(0, kMaxCheckOutputBytes)));
   if (!has_failed_from_its_start(container, checks, streak)) return cause;
-  return cause + " (Docker stopped it during its start. If it needs longer, raise start_period in its healthcheck)";
+  const bool calls_own_name = output.find("0.0.0.0") != std::string::npos;
+  return cause +
+         (calls_own_name ? " (If the program listens only on its own address, set hostname to the checked name)" : "") +
+         " (Docker stopped it during its start. If it needs longer, raise start_period in its healthcheck)";
 }
 
 }  // namespace terrace::node
