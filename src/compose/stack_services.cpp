@@ -301,6 +301,34 @@ class ServiceTranslator {
   Budget& budget_;
 };
 
+// As for MongoDB's replica set, a Redis cluster or CockroachDB.
+bool sets_up_a_server(const Json& service) {
+  static const RE2 kSetUp(R"(rs\.initiate|--cluster\W+create|\binit\W+--(?:insecure|host|certs-dir))");
+  return RE2::PartialMatch(
+      json_text(Json::array({service.value("entrypoint", Json()), service.value("command", Json())})), kSetUp);
+}
+
+void check_dependency(Project& project, const std::string& name, const std::string& other, const Json& dependency) {
+  const auto warn = [&](const std::string& fault, const std::string& edit) {
+    project.warnings.push_back(
+        fmt::format("{} {}{}. {}.", name, fault, project.places.of(name, "depends_on", other), edit));
+  };
+  const Json& services = project.document["services"];
+  const std::string condition = text_at(dependency, "condition");
+  if (flag_at(dependency, "restart"))
+    warn(fmt::format("is not restarted when only {} changes", other),
+         fmt::format("If it does not connect again by itself, run \"terrace apps restart {} {}\" after such a deploy. "
+                     "Otherwise remove restart: true from its depends_on",
+                     project.name, name));
+  if (dependency.value("required", Json(true)) == false && condition != "service_started")
+    warn(fmt::format("does not start if {} fails, despite required: false", other),
+         fmt::format("A failure of {} fails the deploy. Make it succeed, or give it a profile", other));
+  if (condition == "service_started" && object_at(services, other.c_str()).contains("healthcheck") &&
+      sets_up_a_server(object_at(services, name.c_str())))
+    warn(fmt::format("seems to set up {0}, but a swarm resolves that name only once {0} is healthy", other),
+         fmt::format("Give {} a healthcheck that passes before its set-up", other));
+}
+
 // The swarm leader orders a rollout by them.
 void take_dependencies(Project& project) {
   Json order;
@@ -308,11 +336,7 @@ void take_dependencies(Project& project) {
     const Json dependencies = take_member(service, "depends_on");
     for (const auto& [other, dependency] : dependencies.items()) {
       order[name][other] = text_at(dependency, "condition");
-      if (flag_at(dependency, "restart"))
-        project.warnings.push_back(fmt::format(
-            "{0} is not restarted when only {1} changes{2}. If it does not connect again by itself, run \"terrace apps "
-            "restart {3} {0}\" after such a deploy. Otherwise remove restart: true from its depends_on.",
-            name, other, project.places.of(name, "depends_on", other), project.name));
+      check_dependency(project, name, other, dependency);
     }
     for (const Json& link : list_at(service, "links"))
       order[name].emplace(split(link.get<std::string>() + ":", ':')[0], "service_started");

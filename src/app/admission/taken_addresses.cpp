@@ -59,7 +59,7 @@ std::vector<AppProblem> address_conflicts(const std::string& app, const Composit
     for (const auto& [block, user] : taken.blocks) {
       if (!blocks_overlap(subnet.block, block)) continue;
       problems.push_back({fmt::format("The network {} can't have the subnet {}", subnet.network, subnet.block),
-                          fmt::format("It overlaps with {}, {}, which its tasks could no longer reach. Remove \"ipam\" "
+                          fmt::format("It overlaps with {}, {}. Remove \"ipam\" "
                                       "from the network, and Docker chooses a free subnet.",
                                       user, block)});
       break;

@@ -51,7 +51,8 @@ Status<> check_cluster_name(const std::string& name) {
 }
 
 app::TakenAddresses taken_addresses(const Values& values) {
-  app::TakenAddresses taken{.has_dns_port = values.text("os") == "fedora-coreos"};
+  app::TakenAddresses taken{{{"172.17.0.0/16", "Docker's bridge"}, {"172.18.0.0/16", "docker_gwbridge"}},
+                            values.text("os") == "fedora-coreos"};
   for (const char* variable : {"vpc_cidr", "container_network"}) {
     if (const std::string block = values.text(variable); !block.empty()) taken.blocks[block] = variable;
   }

@@ -56,8 +56,11 @@ Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variab
   TRY(app::admit(app.name, app.package.composition, {}));
   TRY(check_as_listed(app, values));
   // A deploy leaves a network or a port alone that the application has already.
-  const app::TakenAddresses taken =
-      values == nullptr ? app::TakenAddresses{{{kDefaultVpc, "the default vpc_cidr"}}, true} : taken_addresses(*values);
+  app::TakenAddresses taken = taken_addresses(values == nullptr ? Values() : *values);
+  if (values == nullptr) {
+    taken.blocks[kDefaultVpc] = "the default vpc_cidr";
+    taken.has_dns_port = true;
+  }
   for (const AppProblem& each : app::address_conflicts(app.name, app.package.composition, {}, taken))
     app.package.warnings.push_back(each.summary + ". " + each.detail);
   return app;

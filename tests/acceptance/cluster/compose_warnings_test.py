@@ -58,6 +58,18 @@ class Warnings(unittest.TestCase):
                 self.assertIn(word, warning)
                 self.assertRegex(warning, r"\(compose\.yaml:\d+\)")
 
+    def test_dependencies_that_a_swarm_treats_differently(self) -> None:
+        db = {"image": "db:1", "healthcheck": {"test": "true"}}
+        for dependency, command, count in [
+            ({"condition": "service_healthy", "restart": True}, "serve", 1),
+            ({"condition": "service_healthy", "required": False}, "serve", 1),
+            ({"condition": "service_started"}, "mongosh --eval 'rs.initiate()'", 1),
+            ({"condition": "service_started", "required": False}, "serve", 0),
+        ]:
+            web = {"image": "web:1", "command": command, "depends_on": {"db": dependency}}
+            result = self.check({"services": {"web": web, "db": db}})
+            self.assertEqual((len(result["warnings"]), result["harmless"]), (count, []), dependency)
+
     def test_the_advised_edits_get_none(self) -> None:
         for web, files in [
             (public(volumes=[CADDY], ports=["443:443"]), {"Caddyfile": ":80 {\n}\n"}),
@@ -97,7 +109,7 @@ class Warnings(unittest.TestCase):
         self.assertEqual(self.check(named, cwd=f"{home}/harbor")["warnings"], [])
 
     def test_addresses_that_the_nodes_use(self) -> None:
-        for subnet, count in ("10.10.4.0/24", 1), ("10.0.0.0/8", 1), ("10.11.0.0/16", 0):
+        for subnet, count in ("10.10.4.0/24", 1), ("10.0.0.0/8", 1), ("172.18.0.0/24", 1), ("10.11.0.0/16", 0):
             networks = {"default": {"ipam": {"config": [{"subnet": subnet}]}}}
             self.assertEqual(len(self.warnings({"image": "web:1"}, networks=networks)), count, subnet)
         self.assertEqual(len(self.warnings({"image": "web:1", "ports": ["53:53/udp"]})), 1)

@@ -68,6 +68,17 @@ std::vector<std::string> service_names(const Composition& composition) {
   return names;
 }
 
+// `networks` is Docker's list, which also has the node's bridges.
+std::map<std::string, std::string> subnets_of_others(const std::string& app, const Json& networks) {
+  std::map<std::string, std::string> users;
+  for (const Json& network : networks) {
+    if (text_at(object_at(network, "Labels"), kStackLabel) == app) continue;
+    for (const Json& range : list_at(object_at(network, "IPAM"), "Config"))
+      users[text_at(range, "Subnet")] = "the network " + text_at(network, "Name");
+  }
+  return users;
+}
+
 bool has_members(const Json& object, const Json& members) {
   for (const auto& [key, value] : members.items()) {
     if (object_at(object, key.c_str()) != value) return false;
@@ -176,10 +187,14 @@ Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, cons
     for (const auto& [host, route] : routes_of(parts_.observed.docker().services)) facts.host_owners[host] = route.app;
     facts.architectures = loaded.stored.version.architectures.value_or(ImageArchitectures());
     facts.nodes = parts_.observed.docker().nodes;
-    // A VPC has at least a /18. Services that have this version already have its networks.
-    if (std::ranges::count(parts_.observed.services(app), version, &ServiceView::version) == 0)
-      facts.taken.blocks = {{parts_.settings.address + "/18", "the addresses around the swarm's leader"},
-                            {parts_.settings.containers, "container_network"}};
+    // Services that have this version already have its networks.
+    if (std::ranges::count(parts_.observed.services(app), version, &ServiceView::version) == 0) {
+      const DockerEngine::Response networks = co_await parts_.docker.get("/networks");
+      if (!networks.ok()) co_return Failure{retryable(networks.error().message)};
+      facts.taken.blocks = subnets_of_others(app, *networks);
+      facts.taken.blocks[parts_.settings.address + "/18"] = "the VPC";  // it has at least that size
+      facts.taken.blocks[parts_.settings.containers] = "container_network";
+    }
   }
   const Status<AppProblem> admitted = admit(app, loaded.composition, facts);
   if (!admitted.ok()) co_return Failure{permanent(admitted.error())};
