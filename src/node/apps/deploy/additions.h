@@ -27,7 +27,7 @@ struct AdditionFacts {
 // Each service of the version has an entry.
 ServiceAdditions additions_for(const AdditionFacts& facts);
 
-// `whole` is the rendering of all services. A deploy that creates volumes anew also runs what is done again.
+// `whole` is the rendering of all services. A deploy that creates empty volumes also runs what is done again.
 RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole, const DesiredApp& desired,
                          const AppRecord& record, const std::vector<ServiceView>& running);
 
