@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/node_services.h"
+#include "app/versions/pairs.h"
 #include "base/json_fields.h"
 #include "compose/labels.h"
 #include "compose/stack.h"
@@ -72,11 +73,6 @@ void share_volume(const std::string& app, const std::string& name, const SharedS
 }
 
 }  // namespace
-
-void set_pair(Json& pairs, const std::string& name, const std::string& value) {
-  if (pairs.is_array()) pairs.push_back(name + "=" + value);
-  if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
-}
 
 std::vector<std::string> shared_folders(const std::string& app, const Composition& composition) {
   std::vector<std::string> folders;

@@ -37,7 +37,4 @@ nlohmann::json shared_volume_options(const std::string& app, const std::string& 
 
 void apply_listing(const std::string& app, const Listing& listing, Composition& composition);
 
-// Sets an entry of labels or variables, which are a mapping, or a list of NAME=VALUE.
-void set_pair(nlohmann::json& pairs, const std::string& name, const std::string& value);
-
 }  // namespace terrace::inline app

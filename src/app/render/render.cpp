@@ -6,6 +6,7 @@
 
 #include "app/render/api_settings.h"
 #include "app/render/listing.h"
+#include "app/versions/pairs.h"
 #include "base/json_fields.h"
 #include "compose/interpolation.h"
 #include "compose/merge.h"

@@ -6,7 +6,7 @@
 
 #include <re2/re2.h>
 
-#include "app/render/listing.h"
+#include "app/versions/pairs.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/files.h"

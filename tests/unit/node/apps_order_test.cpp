@@ -5,8 +5,8 @@
 
 #include "app/versions/migrations.h"
 #include "base/json_fields.h"
-#include "node/apps/deploy/start_order.h"
 #include "node/apps/deploy/step.h"
+#include "node/apps/runs/start_order.h"
 
 namespace terrace::node::order_test {
 

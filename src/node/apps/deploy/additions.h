@@ -8,7 +8,7 @@
 #include "app/registry/logins.h"
 #include "app/render/render.h"
 #include "docker/docker_view.h"
-#include "node/apps/deploy/start_order.h"
+#include "node/apps/runs/start_order.h"
 #include "node/apps/volumes/ledger.h"
 
 namespace terrace::node {

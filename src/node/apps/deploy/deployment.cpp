@@ -22,8 +22,8 @@
 #include "docker/placement.h"
 #include "node/apps/deploy/additions.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/placement/ending_keeper.h"
 #include "node/apps/registry/images.h"
+#include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/task_causes.h"
 

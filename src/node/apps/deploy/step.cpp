@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "node/apps/deploy/start_order.h"
+#include "node/apps/runs/start_order.h"
 
 namespace terrace::node {
 

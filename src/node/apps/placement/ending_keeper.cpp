@@ -67,11 +67,6 @@ std::optional<nlohmann::json> done_spec(const Service& service, const std::vecto
   return spec == service.spec ? std::nullopt : std::optional(std::move(spec));
 }
 
-void run_again(nlohmann::json& spec) {
-  force_update(spec);
-  spec["UpdateConfig"]["FailureAction"] = "continue";
-}
-
 Task<Status<>> EndingKeeper::reconcile(std::set<std::string> held) {
   const DockerView& docker = observed_.docker();
   std::map<std::string, TaskList> tasks;  // by service

@@ -16,9 +16,6 @@ namespace terrace::node {
 std::optional<nlohmann::json> done_spec(const Service& service, const std::vector<Slot>& slots,
                                         const std::set<std::string>& ready_nodes);
 
-// Changes a spec so that Docker replaces the tasks that have ended. One that fails at once does not pause that.
-void run_again(nlohmann::json& spec);
-
 class EndingKeeper {
  public:
   EndingKeeper(DockerEngine& docker, const ObservedState& observed, const Clock& clock, Log& log)

@@ -7,9 +7,9 @@
 
 #include "app/admission/confinement.h"
 #include "base/age.h"
-#include "node/apps/deploy/start_order.h"
 #include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/runs/start_order.h"
 #include "node/apps/volumes/holds.h"
 
 namespace terrace::node {

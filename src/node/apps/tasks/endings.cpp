@@ -68,4 +68,9 @@ bool is_done(const Service& service, const SwarmTask& task) {
   return task.state == TaskState::kComplete && ending_with_zero(service, task) == Ending::kDone;
 }
 
+void run_again(nlohmann::json& spec) {
+  force_update(spec);
+  spec["UpdateConfig"]["FailureAction"] = "continue";
+}
+
 }  // namespace terrace::node

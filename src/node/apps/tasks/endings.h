@@ -30,4 +30,7 @@ bool has_not_run(const SwarmTask& task);
 // Returns whether a task has exited with 0, and that is the end of its work.
 bool is_done(const Service& service, const SwarmTask& task);
 
+// Changes a spec so that Docker replaces the tasks that have ended. One that fails at once does not pause that.
+void run_again(nlohmann::json& spec);
+
 }  // namespace terrace::node

@@ -1,4 +1,4 @@
-#include "node/apps/deploy/start_order.h"
+#include "node/apps/runs/start_order.h"
 
 #include <algorithm>
 #include <map>

@@ -1,0 +1,15 @@
+// Writes to the labels, variables or sysctls of a service, which are a mapping, or a list of NAME=VALUE.
+#pragma once
+
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+namespace terrace::inline app {
+
+inline void set_pair(nlohmann::json& pairs, const std::string& name, const std::string& value) {
+  if (pairs.is_array()) pairs.push_back(name + "=" + value);
+  if (pairs.is_object() || pairs.is_null()) pairs[name] = value;
+}
+
+}  // namespace terrace::inline app
