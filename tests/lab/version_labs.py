@@ -87,6 +87,7 @@ class KeepingVersions(DataCase):
         self.deploy("wiki", {"web": web})
         before = self.containers("wiki_web")
         job = with_deploy(web, mode="replicated-job", restart_policy={"condition": "none"})
+        del job["deploy"]["update_config"]
         said = self.deploy("wiki", {"site": web, "job": job | {"command": ["sh", "-c", "exit 3"]}}, expect=1)
         self.assertIn("non-zero exit (3)", said)
         self.assertEqual(self.containers("wiki_web"), before)
@@ -108,10 +109,14 @@ class KeepingVersions(DataCase):
         self.assertIn("no node meets", self.terrace("apps", "deploy", "-timeout=20s", folder, expect=2))
 
         self.deploy("once", {"web": web | {"restart": "no"}})
+        before = self.running_tasks("once_web")
         self.swarm.run("reboot", "worker-1")
-        until("it says why", lambda: "starts no other" in self.terrace("apps", "status", "once"), 240)
+        until("a new task runs, without a deploy", lambda: self.running_tasks("once_web") - before, 240)
         self.swarm.until_joined(1)
-        self.deploy("once", {"web": web | {"restart": "no"}})
+
+    def running_tasks(self, service: str) -> set[str]:
+        tasks = self.swarm.docker("etcd-1", "service", "ps", "--format={{.ID}} {{.CurrentState}}", service)
+        return {each.split()[0] for each in tasks.splitlines() if " Running" in each}
 
     def a_version_keeps_its_image_its_secret_and_a_working_login(self) -> None:
         self.start_registries()

@@ -36,7 +36,7 @@ def ways_out(path: str) -> dict[str, tuple[int, dict[str, Any], dict[str, Any]]]
     """Returns each way's column in OTHERS, the settings of its service, and the rest of its file."""
     secret = {"secrets": {"a": {"file": path}}}
     return {
-        "mount": (0, {"volumes": [f"./{path}:/a"]}, {}),
+        "mount": (0, {"volumes": [f"./{path}:/a:ro"]}, {}),
         "config": (1, {"configs": ["a"]}, {"configs": {"a": {"file": path}}}),
         "context": (2, {"build": "."}, {}),
         "additional context": (2, {"build": {"context": "empty", "additional_contexts": {"a": "."}}}, {}),

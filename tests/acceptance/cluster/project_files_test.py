@@ -201,7 +201,7 @@ class Options(InRepository):
         self.assertRegex(self.run_check().stderr.splitlines()[-1], rf"can't be deployed: {len(chosen)} error")
 
     def test_harmless_warnings_are_apart_from_those_of_ports(self):
-        web = {"image": "a", "platform": "linux/amd64", "ports": ["443:8443", "80:8080", "127.0.0.1:5432:5432"]}
+        web = {"image": "a", "platform": "linux/amd64", "ports": ["80:8080", "127.0.0.1:5432:5432"]}
         self.write({"compose.yaml": {"services": {"web": web, "db": {"image": "a", "platform": "linux/amd64"}}}})
         result = self.check()
         (harmless,) = result["harmless"]

@@ -159,6 +159,7 @@ class SharedData(unittest.TestCase, reports.Reports):
         self.run_shop(project(FOLDER), {})
         self.request(*delete, "shop_files", expect=1)
         self.request(*delete, "shop_data")
+        self.run_shop(project(FOLDER), {})
         self.s3.put_object(Bucket=reports.BUCKET, Key="etcd/apps/versions/shop/v1.json", Body=b"{")
         self.request(*delete, "shop_files", expect=1)
         self.run_shop(project(FOLDER), {}, "folder_volumes")
