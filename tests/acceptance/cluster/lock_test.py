@@ -38,6 +38,7 @@ OTHERS = {
     "apps volumes delete": "the same as apps remove",
     "apps import": "the same as apps remove",
     "apps copy": "the same as apps remove",
+    "apps scale": "the same as apps remove",
     "apps deploy": "it lists an application with up",
     "refresh": "data_loss_test.py has it, with shared states",
     "upgrade": "it changes only files",
