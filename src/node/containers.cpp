@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "node/apps/output/output_server.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 #include "node/swarm/task_database.h"
@@ -59,6 +60,10 @@ Containers::Containers(const Parts& parts)
                                 [this](PageRequest request) {
                                   return serve_request_logs(docker_, parts_.etcd, parts_.endpoints(),
                                                             parts_.settings.instance, std::move(request));
+                                },
+                                [this](PageRequest request) {
+                                  return serve_output(docker_, parts_.effects.clock, parts_.root, parts_.etcd,
+                                                      parts_.endpoints(), std::move(request));
                                 },
                                 [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "node/apps/output/output_server.h"
 #include "node/apps/request_logs.h"
 #include "node/etcd/effects.h"
 #include "node/updates/container_probes.h"
@@ -53,6 +54,7 @@ Task<Page> Exporter::page(PageRequest request) const {
   if (request.path == kSwarmStatusPath) co_return Page{200, "application/json", parts_.status()};
   if (request.path == kIngressPath) co_return co_await parts_.ingress_address();
   if (request.path == kRequestLogsPath && parts_.role == "worker") co_return co_await parts_.request_logs(request);
+  if (request.path == kOutputPath) co_return co_await parts_.run_output(request);
   if (request.path != "/metrics/etcd" || parts_.role != "etcd") co_return Page{};
   if (etcd_.empty()) co_return Page{503, "text/plain", "etcd does not respond\n"};
   co_return Page{200, kPrometheus, etcd_};

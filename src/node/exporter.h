@@ -1,5 +1,5 @@
 // Serves the metrics of this node and its etcd at the node's address, for a Prometheus that runs on the cluster, and
-// the node's status and request logs for the swarm's managers. Also writes the list of scrape targets.
+// the node's status, request logs and runs' output for the swarm's managers. Also writes the list of scrape targets.
 #pragma once
 
 #include <functional>
@@ -30,6 +30,7 @@ class Exporter {
     std::function<std::string()> metrics;
     std::function<std::string()> status;
     HttpServer::SlowAnswer request_logs;
+    HttpServer::SlowAnswer run_output;
     std::function<Task<Page>()> ingress_address;
     SwarmRegistry& registry;
     Log& log;

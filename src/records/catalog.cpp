@@ -100,6 +100,10 @@ const Record<RunBook> kRunBook =
     declare_record<RunBook>("etcd/apps/runs.json", 32 * kMiB, "migrations, schedules and other runs", kRestoreOrDelete);
 const Record<RunRequest> kRunRequest =
     declare_record<RunRequest>("etcd/apps/runs/{APP}/{RUN}.json", 512 * kKiB, "a request of `apps run`", kDelete);
+const Record<OutputRequest> kOutputRequest = declare_record<OutputRequest>(
+    "etcd/apps/runs/{APP}/requests/{ID}.json", 4 * kKiB, "a request for a run's output", kDelete, RecordKind::kPassing);
+const Record<OutputPage> kOutputPage = declare_record<OutputPage>(
+    "etcd/apps/runs/{APP}/output/{ID}.json", 8 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
 const Record<LogRequest> kLogRequest = declare_record<LogRequest>(
     "etcd/apps/requests/{ID}.json", 16 * kKiB, "a request of `apps logs`", kDelete, RecordKind::kPassing);
 const Record<LogResponse> kLogResponse = declare_record<LogResponse>(

@@ -16,6 +16,7 @@
 #include "records/record.h"
 #include "records/repairs.h"
 #include "records/rolls.h"
+#include "records/run_output.h"
 #include "records/runs.h"
 #include "records/settings.h"
 #include "records/swarm.h"
@@ -57,6 +58,8 @@ extern const Record<AppHistory> kAppHistory;
 extern const Record<VolumeLedger> kVolumeLedger;
 extern const Record<RunBook> kRunBook;
 extern const Record<RunRequest> kRunRequest;
+extern const Record<OutputRequest> kOutputRequest;
+extern const Record<OutputPage> kOutputPage;
 extern const Record<LogRequest> kLogRequest;
 extern const Record<LogResponse> kLogResponse;
 extern const Record<DatabaseBook> kDatabaseBook;

@@ -40,7 +40,7 @@ TEST(Catalog, StoredBytesStay) {
                     kSwarmObject, kApplyRequest, kRepairs, kRollNotice, kEtcdRoll, kRoleRoll, kClusterLease,
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
-                    kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest);
+                    kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

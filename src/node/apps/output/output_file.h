@@ -1,0 +1,23 @@
+// Reads a task's output from the file of Docker's log driver "local", which alone keeps each byte. Docker's API has no
+// position to continue at, and a manager ends the logs without an error when the task's node fails to read them.
+//
+// An entry is a protocol buffer (Docker's logdriver/entry.proto) between two copies of its length. Docker does not
+// promise that format, so whatever differs from it is reported as a loss.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "records/run_output.h"
+
+namespace terrace::node {
+
+// Returns the options of the driver "local" with which a file has all the output, up to the limit.
+nlohmann::json output_log_options();
+
+// Returns the page at `position`. `has_ended` must be from before the call.
+OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended);
+
+}  // namespace terrace::node

@@ -1,0 +1,118 @@
+#include "node/apps/output/output_relay.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/try.h"
+#include "docker/labels.h"
+#include "node/runtime/background_task.h"
+#include "node/swarm/swarm_documents.h"
+#include "records/catalog.h"
+#include "records/node_condition.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kOutputPageLifetime = std::chrono::minutes(2);
+constexpr int kOutputTicketSeconds = 60;
+constexpr Duration kOutputConnectTimeout = std::chrono::seconds(2);
+constexpr Duration kOutputResponseTimeout = std::chrono::seconds(20);
+
+OutputPage unreachable_output(const std::string& why) {
+  return {OutputPage::Rest::kUnreachable, why + ". To see why, run \"terrace status\"."};
+}
+
+}  // namespace
+
+Result<OutputSource, OutputPage> find_output(const DockerView& docker, const std::string& app, const std::string& run) {
+  using enum OutputPage::Rest;
+  if (docker.nodes.empty()) return Failure{unreachable_output("The swarm leader has not read the tasks yet")};
+  const auto service = std::ranges::find(docker.services, Run{app, run, ""}.name(), &Service::full_name);
+  const auto task = service == docker.services.end() || !service->labels.contains(kRunLabel)
+                        ? docker.tasks.end()
+                        : std::ranges::find(docker.tasks, service->id, &SwarmTask::service_id);
+  if (task == docker.tasks.end())
+    return Failure{OutputPage{kLost, "Docker no longer has the task. It is kept for an hour, unless it is stopped."}};
+  if (task->container_id.empty() && task->state == TaskState::kRejected) return Failure{OutputPage{kNothing}};
+  if (task->container_id.empty()) return Failure{unreachable_output("The task's node has reported no container")};
+  const auto node = std::ranges::find(docker.nodes, task->node_id, &SwarmNode::id);
+  if (node == docker.nodes.end()) return Failure{OutputPage{kLost, "The task's node has left the swarm."}};
+  return OutputSource{node->display_name(), node->advertised_address(), task->container_id};
+}
+
+void OutputRelay::start() {
+  has_news_ = true;
+  if (!std::exchange(is_running_, true)) parts_.tasks.add(run());
+}
+
+Task<void> OutputRelay::run() {
+  while (std::exchange(has_news_, false)) co_await log_exceptions(parts_.log, answer_all());
+  is_running_ = false;
+}
+
+Task<void> OutputRelay::answer_all() {
+  const Result<std::vector<std::string>> keys = co_await parts_.store.list_keys(kOutputRequest.prefix());
+  warnings_.check("listing the requests for output", keys);
+  if (!keys.ok()) co_return;
+  std::erase_if(pages_, [&](const auto& each) { return std::ranges::count(*keys, each.first) == 0; });
+  for (const std::string& key : *keys) {
+    const Duration now = parts_.clock.monotonic();
+    if (const std::optional<std::vector<std::string>> names = kOutputRequest.names_in(key)) {
+      const Status<> answered = co_await answer(names->front(), names->back());
+      warnings_.check("answering a request for output", answered);
+    } else if (kOutputPage.names_in(key) && now - pages_.try_emplace(key, now).first->second >= kOutputPageLifetime) {
+      const Status<> erased = co_await parts_.store.erase(key);
+      warnings_.check("deleting a page of output", erased);
+    }
+  }
+}
+
+Task<Status<>> OutputRelay::answer(std::string app, std::string id) {
+  const auto asked = kOutputRequest.of(app).of(id);
+  const Result<Stored<OutputRequest>> request = co_await asked.read(parts_.store, IfDamaged::kNoValue);
+  if (!request.ok()) co_return Failure{request.error()};
+  if (request->value) {
+    OutputPage page = co_await page_of(app, *request->value);
+    const auto record = kOutputPage.of(app).of(id);
+    CO_TRY(co_await record.write(parts_.store, std::move(page)));
+    pages_[record.key] = parts_.clock.monotonic();
+  }
+  co_return co_await parts_.store.erase(asked.key);
+}
+
+Task<OutputPage> OutputRelay::page_of(std::string app, OutputRequest request) {
+  const Result<OutputSource, OutputPage> source = find_output(parts_.observed.docker(), app, request.run);
+  if (!source.ok()) co_return source.error();
+  const std::string name = parts_.random.uuid();
+  const std::string key = kOutputTickets + name;
+  const std::string ticket = records::to_text(OutputTicket{source->container, request.position});
+  const Result<uint64_t> lease = co_await parts_.etcd.grant(parts_.endpoint, kOutputTicketSeconds);
+  if (!lease.ok()) co_return unreachable_output(lease.error().message);
+  const Status<> stored = co_await parts_.etcd.put(parts_.endpoint, key, ticket, *lease);
+  if (!stored.ok()) co_return unreachable_output(stored.error().message);
+  OutputPage page = co_await ask_node(*source, name);
+  (void)co_await parts_.etcd.revoke(parts_.endpoint, *lease);  // or else it expires
+  co_return page;
+}
+
+Task<OutputPage> OutputRelay::ask_node(OutputSource source, std::string ticket) {
+  HttpRequest request;
+  request.url = fmt::format("http://{}:{}{}?ticket={}", source.address, kExporterPort, kOutputPath, ticket);
+  request.connect_timeout = kOutputConnectTimeout;
+  request.timeout = kOutputResponseTimeout;
+  request.use_proxy = false;
+  request.max_body_bytes = kOutputPage.max_bytes;
+  const HttpResult response = co_await parts_.network.send(std::move(request));
+  const std::string node = "The task's node " + source.node;
+  if (!response.ok()) co_return unreachable_output(node + " does not respond");
+  if (response->status == 404) co_return OutputPage{OutputPage::Rest::kOldAgent, node + " has an older agent."};
+  if (response->status != 200) co_return unreachable_output(node + " fails: " + one_line(response->body));
+  Result<OutputPage> page = from_text<OutputPage>(response->body);
+  if (!page.ok()) co_return unreachable_output(node + " has sent an invalid page");
+  co_return std::move(*page);
+}
+
+}  // namespace terrace::node

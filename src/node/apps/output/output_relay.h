@@ -1,0 +1,59 @@
+// Answers the requests for a run's output (records/run_output.h) with pages from the task's node. Runs on the swarm
+// leader, and holds one page at a time.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/loop.h"
+#include "base/random.h"
+#include "docker/docker_view.h"
+#include "node/apps/output/output_server.h"
+#include "node/apps/state/observed_state.h"
+#include "node/runtime/warn_once.h"
+#include "records/bucket_store.h"
+
+namespace terrace::node {
+
+struct OutputSource {
+  std::string node;  // its instance
+  std::string address;
+  std::string container;
+};
+// Fails with the page that says why there is none.
+Result<OutputSource, OutputPage> find_output(const DockerView& docker, const std::string& app, const std::string& run);
+
+class OutputRelay {
+ public:
+  struct Parts {
+    const Clock& clock;
+    TaskGroup& tasks;
+    BucketStore& store;
+    Network& network;
+    Random& random;
+    EtcdClient& etcd;
+    std::string endpoint;
+    const ObservedState& observed;
+    Log& log;
+  };
+  explicit OutputRelay(Parts parts) : parts_(std::move(parts)) {}
+
+  // Answers all requests in the background. If it is already doing so, it lists them again afterwards. Also deletes the
+  // pages that their readers have left, whichever leader wrote them.
+  void start();
+
+ private:
+  Task<void> run();
+  Task<void> answer_all();
+  Task<Status<>> answer(std::string app, std::string id);
+  Task<OutputPage> page_of(std::string app, OutputRequest request);
+  Task<OutputPage> ask_node(OutputSource source, std::string ticket);
+
+  Parts parts_;
+  WarnOnce warnings_{parts_.log};
+  std::map<std::string, Duration> pages_;  // since when each key is known; monotonic
+  bool is_running_ = false;
+  bool has_news_ = false;  // start() was called since the last listing
+};
+
+}  // namespace terrace::node

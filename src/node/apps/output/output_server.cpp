@@ -1,0 +1,73 @@
+#include "node/apps/output/output_server.h"
+
+#include <fmt/format.h>
+
+#include "aws/timestamp.h"
+#include "base/encoding.h"
+#include "base/file_system.h"
+#include "base/json_fields.h"
+#include "node/apps/output/output_file.h"
+#include "records/fields.h"
+
+namespace terrace::node {
+
+namespace {
+
+bool keeps_all_output(const nlohmann::json& container) {
+  const nlohmann::json& logging = object_at(object_at(container, "HostConfig"), "LogConfig");
+  const nlohmann::json& options = object_at(logging, "Config");
+  nlohmann::json wanted = options;  // may have further defaults of the node
+  wanted.update(output_log_options());
+  return text_at(logging, "Type") == "local" && options == wanted;
+}
+
+OutputPage page_of_container(const nlohmann::json& container, const Clock& clock, const std::string& root,
+                             uint64_t position) {
+  using enum OutputPage::Rest;
+  if (!keeps_all_output(container)) return {kOldAgent, "A manager with an older agent has started the task."};
+  const nlohmann::json& state = object_at(container, "State");
+  const std::string status = text_at(state, "Status");
+  // It has failed to start, or is about to start.
+  if (status == "created") return {text_at(state, "Error").empty() ? kNotYet : kNothing};
+  const bool has_ended = status == "exited";
+  const std::string path =
+      fmt::format("var/lib/docker/containers/{}/local-logs/container.log", text_at(container, "Id"));
+  OutputPage page = read_output_file(join_path(root, path), position, has_ended);
+  // Docker does not sync the file.
+  const Duration booted = clock.wall() - clock.monotonic();
+  if (page.rest == kNothing && aws::parse_timestamp(text_at(state, "FinishedAt")).value_or(Duration{0}) < booted) {
+    page.rest = kLost;
+    page.why = "The task's node has restarted, and may have lost the end of the output.";
+  }
+  return page;
+}
+
+}  // namespace
+
+void describe(Fields& fields, OutputTicket& ticket) {
+  fields.required("container", ticket.container);
+  fields.required("position", ticket.position);
+}
+
+Task<OutputPage> container_output(DockerEngine& docker, const Clock& clock, std::string root, OutputTicket ticket) {
+  const std::string path = "/containers/" + percent_encode(ticket.container) + "/json";
+  const DockerEngine::Response container = co_await docker.get(path);
+  if (container.ok()) co_return page_of_container(*container, clock, root, ticket.position);
+  if (container.error().status == 404)
+    co_return OutputPage{OutputPage::Rest::kLost, "The task's container is removed."};
+  co_return OutputPage{OutputPage::Rest::kUnreachable,
+                       fmt::format("Docker fails on the task's node: {}.", container.error().message)};
+}
+
+Task<Page> serve_output(DockerEngine& docker, const Clock& clock, std::string root, EtcdClient& etcd,
+                        std::vector<std::string> endpoints, PageRequest asked) {
+  const std::string key = kOutputTickets + asked.query["ticket"];
+  const Result<std::optional<KeyValue>> stored = co_await etcd.get_from_any(std::move(endpoints), key);
+  if (!stored.ok()) co_return Page{503, "text/plain", "it cannot reach etcd"};
+  const Result<OutputTicket> ticket = from_text<OutputTicket>(*stored ? (*stored)->value : "");
+  if (!ticket.ok()) co_return Page{403, "text/plain", "it does not know the ticket"};
+  OutputPage page = co_await container_output(docker, clock, std::move(root), *ticket);
+  co_return Page{200, "application/json", records::to_text(std::move(page))};
+}
+
+}  // namespace terrace::node
