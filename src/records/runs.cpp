@@ -32,6 +32,7 @@ void describe(Fields& fields, Run& run) {
   fields.optional("instance", run.instance);
   fields.optional("exit_code", run.exit_code);
   fields.optional("why", run.why);
+  fields.optional("delivers_output", run.delivers_output);
 }
 
 struct BookedRun {
@@ -67,6 +68,7 @@ void describe(Fields& fields, RunRequest& request) {
   fields.required("service", request.service);
   fields.always("command", request.command);
   fields.always("started", AsTime{request.started});
+  fields.optional("delivers_output", request.delivers_output);
 }
 
 }  // namespace terrace::inline records

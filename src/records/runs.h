@@ -30,8 +30,9 @@ struct Run {
   std::string instance = {};
   std::optional<int> exit_code = {};
   std::string why = {};
-  bool is_undone = false;  // a migration whose data was restored or created anew since
-  uint64_t retries = 0;    // that a migration has left after this run
+  bool is_undone = false;        // a migration whose data was restored or created anew since
+  uint64_t retries = 0;          // that a migration has left after this run
+  bool delivers_output = false;  // its task keeps all output on its node, for records/run_output.h
   bool operator==(const Run&) const = default;
 
   // Returns whether it is a failed migration that gets another run.
@@ -57,6 +58,7 @@ struct RunRequest {
   std::string service;
   std::vector<std::string> command;
   int64_t started = 0;
+  bool delivers_output = false;
 };
 
 std::string to_string(RunKind kind);    // "migration"

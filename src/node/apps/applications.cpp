@@ -58,6 +58,8 @@ Applications::Applications(const Parts& parts)
       publisher_(parts.store, parts.clock, *parts.activity),
       logs_(parts.clock, tasks_, parts.store, parts.docker, observed_,
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
+      output_(
+          {parts.clock, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
       all_have_secret_variables_(parts.all_have_secret_variables),
       warnings_(parts.log) {}
@@ -84,6 +86,7 @@ Task<void> Applications::reconcile() {
     data_.expect_requests();
     databases_.expect_requests();
     logs_.start();
+    output_.start();
     logins_.reset();
   }
   co_await run_stage("reading the settings of the stacks", stacks_.refresh(reloaded.ok() && *reloaded));

@@ -13,6 +13,7 @@
 #include "node/apps/image_expiry.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/node_databases.h"
+#include "node/apps/output/output_relay.h"
 #include "node/apps/placement/ending_keeper.h"
 #include "node/apps/placement/gossip_watch.h"
 #include "node/apps/placement/rebalancer.h"
@@ -109,6 +110,7 @@ class Applications {
   WorkerGroup workers_;
   StatusPublisher publisher_;
   LogResponder logs_;
+  OutputRelay output_;
   ImageExpiry images_;
   std::function<bool()> all_have_secret_variables_;
   WarnOnce warnings_;

@@ -44,6 +44,7 @@ Task<Status<>> RunKeeper::read_requests() {
   if (!keys.ok()) co_return Failure{keys.error()};
   std::vector<Run> requests;
   for (const std::string& key : *keys) {
+    if (kOutputRequest.names_in(key) || kOutputPage.names_in(key)) continue;
     std::optional<Run> run = run_named_by(key);
     if (!run) {
       warnings_.warn(key, "it has an invalid key");
@@ -56,6 +57,7 @@ Task<Status<>> RunKeeper::read_requests() {
     run->service = request->value->service;
     run->command = request->value->command;
     run->started = request->value->started;
+    run->delivers_output = request->value->delivers_output;
     requests.push_back(std::move(*run));
   }
   requests_ = std::move(requests);
