@@ -9,6 +9,12 @@
 
 namespace terrace::inline app {
 
+bool fills_tail(const std::vector<LogLine>& lines, uint64_t tail) {
+  std::map<std::string, uint64_t> counts;
+  return std::ranges::any_of(lines,
+                             [&](const LogLine& line) { return ++counts[line.request ? "" : line.task] >= tail; });
+}
+
 void select_lines(const LogRequest& request, std::vector<LogLine>* lines) {
   const RE2 pattern(request.pattern, RE2::Quiet);
   const Duration since = aws::parse_timestamp(request.since).value_or(Duration::min());

@@ -14,6 +14,8 @@ inline constexpr uint64_t kMaxLogLines = 10000;  // of one task
 inline bool is_search(const LogRequest& request) {
   return !request.until.empty() || !request.pattern.empty();
 }
+// Returns whether a task has `tail` of the lines, and so may have earlier ones. Requests count together.
+bool fills_tail(const std::vector<LogLine>& lines, uint64_t tail);
 // Keeps the lines that have the request's times and pattern, and of those the last `request.tail` of each task.
 void select_lines(const LogRequest& request, std::vector<LogLine>* lines);
 

@@ -37,6 +37,7 @@ void describe(Fields& fields, LogResponse& response) {
   fields.required("lines", lines);
   fields.always("error", response.error);
   fields.optional("requests", requests);
+  fields.optional("cut", response.is_cut);
   if (!requests.empty() && requests.size() != lines.size()) throw InvalidField{"does not match the lines", "requests"};
   for (size_t i = 0; i < lines.size(); ++i) {
     if (lines[i].size() < 3) throw InvalidField{"has an incomplete line", "lines"};

@@ -43,6 +43,7 @@ struct LogLine {
 struct LogResponse {
   std::vector<LogLine> lines;  // the oldest first
   std::string error;           // why lines are missing
+  bool is_cut = false;         // a limit has left out older lines that the request may ask for
 };
 
 void describe(Fields& fields, LogRequest& request);

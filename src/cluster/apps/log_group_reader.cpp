@@ -122,8 +122,9 @@ LogGroupReader::Events LogGroupReader::read_tail(int64_t now) {
     for (size_t newer = 0; newer < found->size(); ++newer) {
       const Event& each = (*found)[found->size() - 1 - newer];
       seen_[each.id] = each.time;
-      if (newer < count && ++by_stream[each.stream] <= request_.tail && taken.insert(each.id).second)
-        events.push_back(each);
+      const bool is_in_tail = newer < count && ++by_stream[each.stream] <= request_.tail;
+      if (is_in_tail && taken.insert(each.id).second) events.push_back(each);
+      has_filled_tail_ |= !is_in_tail || newer + 1 == count;
     }
   }
   std::ranges::reverse(events);

@@ -25,6 +25,8 @@ class LogGroupReader {
   // The first call returns the newest lines, and later calls those that have arrived since. `now` is AWS's time. Lines
   // that arrive very late are looked for once a minute, and if `is_last`.
   Result<std::vector<LogLine>, aws::ApiError> next(Duration now, bool is_last);
+  // Returns whether the first call may have left out earlier lines.
+  bool has_filled_tail() const { return has_filled_tail_; }
 
  private:
   // Times are milliseconds since 1970.
@@ -51,6 +53,7 @@ class LogGroupReader {
   int64_t swept_ = 0;                         // when the last read for very late lines began
   std::map<std::string, int64_t> seen_;       // the times of recent events, by id
   std::map<std::string, int64_t> read_from_;  // how far back the first read went, by prefix
+  bool has_filled_tail_ = false;
 };
 
 }  // namespace terrace::cluster

@@ -8,13 +8,11 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/wait.h"
-#include "cluster/wake_nodes.h"
 
 namespace terrace::cluster {
 
 namespace {
 
-constexpr Duration kLogPollInterval = std::chrono::milliseconds(500);
 constexpr Duration kOverlap = std::chrono::seconds(5);
 constexpr Duration kGroupPollInterval = std::chrono::seconds(2);
 constexpr Duration kLastLinesDelay = std::chrono::seconds(6);  // until CloudWatch shows what Docker sent at the end
@@ -32,8 +30,9 @@ class LogListing {
       return show(reader_of(name, sources_.is_in_group(name), {{name, service->desired}}));
     for (const Run& each : app_.runs.value_or(std::vector<Run>())) {
       if (each.id != name) continue;
-      return show(reader_of("run_" + name, each.kind != RunKind::kData && sources_.is_in_group(each.service),
-                            {{"run_" + name, 1}}));
+      const bool is_in_group =
+          each.kind != RunKind::kData && !each.delivers_output && sources_.is_in_group(each.service);
+      return show(reader_of("run_" + name, is_in_group, {{"run_" + name, 1}}));
     }
     return show_unreported(name);
   }
@@ -127,10 +126,21 @@ class LogListing {
         width = std::max(width, line.task.size());
         show_line(line, width);
       }
+      if (response.is_cut) {
+        apps_.reporter.note_once(
+            fmt::format("Lines may be left out: one read takes the last {} lines of a task, and 1 MiB from the nodes. "
+                        "To see more of a service, name it.",
+                        kMaxLogLines));
+      } else if (tail == LogOptions().tail &&
+                 (reader.has_filled_group_tail() || app::fills_tail(response.lines, tail))) {
+        apps_.reporter.note(
+            fmt::format("Lines before the last {} are left out. To see more, add -tail={}.", tail, kMaxLogLines));
+      }
       // A node that is down must not end the following of the others.
       if (!response.error.empty() && (!options_.follows || width == 0))
         return fail_with(Error::kOther, fmt::format("Not all logs of {} can be read", app_.name), response.error + ".");
       if (!options_.follows) return {};
+      if (!response.error.empty()) apps_.reporter.note_once("Lines may be left out: " + response.error + ".");
       if (reader.uses_group()) pause(apps_.cluster.loop, apps_.reporter, kGroupPollInterval);
       response = TRY(reader.next());
     }
@@ -211,8 +221,8 @@ Result<LogResponse> LogReader::read(bool is_last) {
   Result<std::vector<LogLine>, aws::ApiError> lines = group_->next(
       std::min(apps_.cluster.aws_time(), aws::parse_timestamp(request_.until).value_or(Duration::max())), is_last);
   if (lines.ok()) {
-    has_read_group_ = true;
-    return LogResponse{std::move(*lines), ""};
+    const bool is_first = !std::exchange(has_read_group_, true);
+    return LogResponse{std::move(*lines), "", is_first && request_.tail == kMaxLogLines && group_->has_filled_tail()};
   }
   TRY(apps_.reporter.check_interrupt());
   // The policy of an operator may be older than the log group. A deploy role can't ask the swarm leader.
@@ -223,7 +233,11 @@ Result<LogResponse> LogReader::read(bool is_last) {
 }
 
 Result<LogResponse> LogReader::read_from_leader() {
-  LogResponse response = TRY(request_lines());
+  Result<LogResponse> answer = ask_leader(apps_, asking_, kLogRequest, request_, kLogResponse);
+  if (!answer.ok() && answer.error().code == Error::kDenied)
+    return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
+  LogResponse response = TRY(std::move(answer));
+  response.is_cut |= app::fills_tail(response.lines, kMaxLogLines);
   // The overlap of the next requests must not bring back what -tail has left out.
   if (returned_.empty() && request_.requests && !response.lines.empty()) first_time_ = response.lines.front().time;
   // Equal lines of one response are all new.
@@ -233,35 +247,6 @@ Result<LogResponse> LogReader::read_from_leader() {
   for (const LogLine& each : response.lines) returned_.emplace(each.time, each.task, each.text);
   if (!returned_.empty()) continue_after(std::get<0>(*returned_.rbegin()));
   return response;
-}
-
-Result<LogResponse> LogReader::request_lines() {
-  Loop& loop = apps_.cluster.loop;
-  const std::string id = apps_.cluster.random.uuid();
-  const Status<> put = apps_.run("Requesting the logs", kLogRequest.of(id).write(apps_.store(), request_));
-  if (!put.ok() && put.error().code == Error::kDenied)
-    return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
-  TRY(put);
-  TRY(apps_.run("Requesting the logs", kAppsNotification.write(apps_.store(), {id})));
-  // Once is enough: each notification keeps the leader awake.
-  if (!std::exchange(has_woken_, true)) wake_etcd_nodes(apps_.cluster);
-  std::optional<LogResponse> response;
-  const WaitOptions wait{
-      .interval = kLogPollInterval,
-      .timeout = timeout_,
-      .timed_out = {Error::kTimeout, "The swarm is not responding",
-                    fmt::format("No manager has sent the logs in {}. To see why, run \"terrace status\".",
-                                elapsed_text(timeout_))}};
-  pause(loop, apps_.reporter, kLogPollInterval);
-  const Status<> waited = wait_until(loop, apps_.reporter, wait, [&]() -> Result<Poll> {
-    response = TRY(apps_.run("Reading the logs", kLogResponse.of(id).read(apps_.store()))).value;
-    return response ? Poll::kDone : Poll::kWaiting;
-  });
-  // If this fails, the leader deletes it within an hour.
-  (void)loop.run(apps_.store().erase(response ? kLogResponse.of(id).key : kLogRequest.of(id).key));
-  if (!waited.ok() && waited.error().code == Error::kTimeout) TRY(apps_.require_recent(TRY(apps_.report())));
-  TRY(waited);
-  return std::move(*response);
 }
 
 // Starts the next request shortly before `newest`, because lines of other nodes may arrive late.

@@ -8,6 +8,7 @@
 #include <tuple>
 #include "app/log_selection.h"
 #include "cluster/apps/apps.h"
+#include "cluster/apps/leader_answer.h"
 #include "cluster/apps/log_group_reader.h"
 
 namespace terrace::cluster {
@@ -31,8 +32,9 @@ class LogReader {
   // Reads this log group instead of asking the swarm leader, unless the credentials may not read it.
   void use_group(const std::string& group, LogGroupReader::Services services);
   // For the response of the swarm leader.
-  void set_timeout(Duration timeout) { timeout_ = timeout; }
+  void set_timeout(Duration timeout) { asking_.timeout = timeout; }
   bool uses_group() const { return group_.has_value(); }
+  bool has_filled_group_tail() const { return group_ && group_->has_filled_tail(); }
 
   // Returns the lines that no earlier call has returned.
   Result<LogResponse> next() { return read(false); }
@@ -42,15 +44,13 @@ class LogReader {
  private:
   Result<LogResponse> read(bool is_last);
   Result<LogResponse> read_from_leader();
-  Result<LogResponse> request_lines();
   void continue_after(const std::string& newest);
 
   Apps& apps_;
   LogRequest request_;
-  Duration timeout_ = std::chrono::minutes(2);
+  Asking asking_{"the logs"};
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
-  bool has_woken_ = false;                                                // the etcd nodes
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
   std::string first_time_;                                                // of the first request that was returned
 };

@@ -119,6 +119,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
     if (clock_.monotonic() - began >= kMaxFollowTime) ready_nodes.clear();
     LogResponse own = co_await read_swarm_logs(docker_, query, ready_nodes);
     if (blames_only_former_nodes(own.error, observed_.docker().nodes)) own.error.clear();
+    response.is_cut |= fills_tail(own.lines, kMaxLogLines);
     if (is_search(request)) select_lines(request, &own.lines);
     response.lines.insert(response.lines.end(), own.lines.begin(), own.lines.end());
     if (own.error == kTooManyLines) own.error += ". Limit them with -since";
@@ -126,7 +127,7 @@ Task<LogResponse> LogResponder::logs_of(LogRequest request) {
   }
   if (!is_found)
     response.error = request.service.empty() ? "it has no services" : "it has no service " + request.service;
-  sort_and_truncate(&response.lines);
+  response.is_cut |= sort_and_truncate(&response.lines);
   co_return response;
 }
 

@@ -42,12 +42,15 @@ Task<Page> serve_request_logs(DockerEngine& docker, EtcdClient& etcd, std::vecto
   const Result<std::string, DockerError> output = co_await docker.read(path, kMaxProxyLogBytes);
   if (!output.ok()) co_return Page{503, "text/plain", output.error().message};
   LogResponse response;
-  for (const LogLine& logged : log_lines(*output, "", {}).lines) {
+  const std::vector<LogLine> searched = log_lines(*output, "", {}).lines;
+  for (const LogLine& logged : searched) {
     if (auto line = request_line(logged, request->app, request->service, instance))
       response.lines.push_back(std::move(*line));
   }
   select_lines(*request, &response.lines);
-  sort_and_truncate(&response.lines);
+  response.is_cut = searched.size() >= kProxyLinesSearched && response.lines.size() < request->tail &&
+                    aws::parse_timestamp(searched.front().time) > aws::parse_timestamp(request->since);
+  response.is_cut |= sort_and_truncate(&response.lines);
   co_return Page{200, "application/json", to_text(std::move(response))};
 }
 
@@ -57,6 +60,7 @@ struct RequestLogs::Collection {
   std::vector<std::pair<std::string, std::string>> workers = {};  // yet to be asked: instance and address
   std::vector<LogLine> lines = {};
   std::vector<std::string> failures = {};
+  bool is_cut = false;
 };
 
 Task<void> RequestLogs::ask_next(Collection* collection) {
@@ -76,6 +80,7 @@ Task<void> RequestLogs::ask_next(Collection* collection) {
       std::ranges::copy_if(own->lines, std::back_inserter(collection->lines),
                            [](const LogLine& each) { return each.request.has_value(); });
       select_lines(collection->request, &collection->lines);
+      collection->is_cut |= own->is_cut;
     } else if (!answer.ok()) {
       collection->failures.push_back(worker.first + " does not respond");
     } else if (answer->status == 404) {
@@ -107,13 +112,13 @@ Task<LogResponse> RequestLogs::collect(LogRequest request, DockerView docker) {
   co_await group.join();
   (void)co_await etcd_.revoke(endpoint_, *lease);  // or else it expires
   name_tasks(docker, collection.request.app, &collection.lines);
-  sort_and_truncate(&collection.lines);
+  collection.is_cut |= sort_and_truncate(&collection.lines);
   std::vector<std::string>& failures = collection.failures;
   if (const size_t all = failures.size(); all > kMaxNamedWorkers) {
     failures.resize(kMaxNamedWorkers);
     failures.push_back(count_text(all - kMaxNamedWorkers, "more worker") + " did not answer");
   }
-  co_return LogResponse{std::move(collection.lines), fmt::format("{}", fmt::join(failures, "; "))};
+  co_return LogResponse{std::move(collection.lines), fmt::format("{}", fmt::join(failures, "; ")), collection.is_cut};
 }
 
 void name_tasks(const DockerView& docker, const std::string& app, std::vector<LogLine>* lines) {

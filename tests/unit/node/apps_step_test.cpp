@@ -527,7 +527,8 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
 TEST(AppsLogs, DropTheOldestLinesAboveTheLimit) {
   std::vector<LogLine> lines;
   for (int i = 0; i < 3; ++i) lines.push_back({std::to_string(i), "web", std::string(500000, 'x')});
-  sort_and_truncate(&lines);
+  EXPECT_TRUE(sort_and_truncate(&lines));
+  EXPECT_FALSE(sort_and_truncate(&lines));
   ASSERT_EQ(lines.size(), 2U);
   EXPECT_EQ(lines[0].time, "1");
 }

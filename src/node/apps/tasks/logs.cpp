@@ -70,7 +70,7 @@ LogResponse log_lines(const std::string& bytes, const std::string& service,
   return {std::move(lines), std::move(error)};
 }
 
-void sort_and_truncate(std::vector<LogLine>* lines) {
+bool sort_and_truncate(std::vector<LogLine>* lines) {
   std::stable_sort(lines->begin(), lines->end(), [](const LogLine& a, const LogLine& b) { return a.time < b.time; });
   size_t size = 0;
   size_t kept = lines->size();
@@ -79,6 +79,7 @@ void sort_and_truncate(std::vector<LogLine>* lines) {
     size += (*lines)[kept].text.size() + (*lines)[kept].task.size();
   }
   lines->erase(lines->begin(), lines->begin() + static_cast<std::ptrdiff_t>(kept));
+  return kept > 0;
 }
 
 }  // namespace terrace::node

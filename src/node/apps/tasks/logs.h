@@ -16,7 +16,7 @@ namespace terrace::node {
 LogResponse log_lines(const std::string& bytes, const std::string& service,
                       const std::map<std::string, std::string>& tasks);
 
-// Sorts lines by time, and drops the oldest until at most 1 MiB is left.
-void sort_and_truncate(std::vector<LogLine>* lines);
+// Sorts lines by time, and drops the oldest until at most 1 MiB is left. Returns whether it has dropped any.
+bool sort_and_truncate(std::vector<LogLine>* lines);
 
 }  // namespace terrace::node
