@@ -19,13 +19,11 @@ Result<Run> request_run(Apps& apps, const std::string& app, const std::string& s
   Run run{app, apps.cluster.random.uuid().substr(0, 8), service};
   run.command = std::move(command);
   run.started = whole_seconds(apps.cluster.aws_time());
-  TRY(apps.send(kRunRequest.of(app).of(run.id), {run.service, run.command, run.started}));
+  TRY(apps.send(kRunRequest.of(app).of(run.id), {run.service, run.command, run.started, sources != nullptr}));
   return run;
 }
 
-Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
-  std::optional<LogReader> logs;
-  if (sources != nullptr) logs.emplace(run_output(apps, *sources, run, kMaxLogLines));
+Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
   bool has_explained = false;
   const std::string continues = fmt::format(
       "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
@@ -39,12 +37,7 @@ Result<Run> await_run(Apps& apps, Run run, const LogSources* sources) {
     }
     if (!app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
       apps.reporter.note("The run waits for the deploy that is in progress.");
-    if (logs && !run.instance.empty()) {
-      const LogResponse output = TRY(run.is_active() ? logs->next() : logs->last(run.ended));
-      for (const LogLine& line : output.lines) apps.reporter.output(line.text);
-      if (!output.error.empty() && run.exit_code)
-        apps.reporter.note("Cannot read all of the run's output: " + output.error);
-    }
+    if (output != nullptr) TRY(output->deliver(run));
     return run.is_active() ? Poll::kWaiting : Poll::kDone;
   }));
   return run;

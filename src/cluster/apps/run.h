@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 #include "cluster/apps/logs.h"
+#include "cluster/apps/output_delivery.h"
 #include "records/runs.h"
 
 namespace terrace::cluster {
@@ -12,9 +13,9 @@ namespace terrace::cluster {
 Result<Run> request_run(Apps& apps, const std::string& app, const std::string& service,
                         std::vector<std::string> command, LogSources* sources);
 
-// Returns the run when it has ended. Reports its output, unless `sources` is null. After kTimeout and kInterrupted the
+// Returns the run when it has ended. Delivers its output, unless `output` is null. After kTimeout and kInterrupted the
 // run continues in the cluster.
-Result<Run> await_run(Apps& apps, Run run, const LogSources* sources);
+Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output);
 
 // Returns the instance and the container of a running task. An empty `instance` stands for any.
 Result<std::pair<std::string, std::string>> find_task(Apps& apps, const std::string& app, const std::string& service,

@@ -142,9 +142,12 @@ volumes: {data: %s}
         shared = second % '{labels: {terrace.shared: "true"}}'
         self.assertIn("data becomes shared", self.deploy(job, "shop", shared, "-set=TEXT=", "-dry-run"))
 
+        self.engine.run_log = apps_engine.log_entries("stdout", b"from the node\n")
         output = self.apps(job, "run", "shop", "web", "--", "exit", "7", expect=7)
-        self.assertEqual(output.count("from the log group\n"), 1, output)
-        self.assertIn("not allowed to request logs from the nodes", self.apps(job, "run", "shop", "own"))
+        self.assertEqual(output.count("from the node\n"), 1, output)
+        self.assertEqual(self.apps(job, "run", "shop", "own"), "from the node\n")
+        run = json.loads(self.apps(job, "run", "-json", "shop", "web"))["id"]
+        self.assertIn("from the log group\n", self.apps(job, "logs", "shop", run))
         self.assertIn("own has its own logging", self.apps(job, "logs", "shop"))
         self.assertIn("shop_own says hello", self.operator("apps", "logs", "shop", "own"))
         self.assertIn("shop_web says hello", self.operator("apps", "logs", "-from-nodes", "shop"))
@@ -245,6 +248,9 @@ services:
         self.write_logs(group, "news_web.1.a", "one", "two", "three", age=3 * 86400)
         self.write_logs(group, "news_run_12ab.1.b", "ran", age=3600)
         self.assertEqual(self.apps(job, "logs", "news", "-tail=3"), "web.1 | two\nweb.1 | three\nrun_12ab.1 | ran\n")
+        self.write_logs(group, "news_many.1.d", *map(str, range(101)), age=4 * 86400)
+        self.assertIn("-tail=10000", self.apps(job, "logs", "news", "many"))
+        self.assertNotIn("-tail=10000", self.apps(job, "logs", "news", "many", "-tail=102"))
         self.assertEqual(self.apps(job, "logs", "news", "12ab"), "run_12ab.1 | ran\n")
         line = json.loads(self.apps(job, "logs", "news", "-since=2h", "-json"))
         self.assertRegex(line.pop("time"), r"^\d{4}-\d\d-\d\dT[\d:]{8}\.\d{9}Z$")

@@ -9,6 +9,7 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/nodes.h"
+#include "cli/run/task_output.h"
 #include "cluster/apps/run.h"
 #include "compose/secret_references.h"
 
@@ -59,7 +60,8 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   constexpr size_t kMaxCommandBytes = 64U << 10U;
   Flags flags("apps run [options] NAME SERVICE [-- COMMAND...]",
               "Runs a one-off task of a service, with its image, variables, secrets, volumes and networks, and without "
-              "its ports. Shows the output, and exits with the task's exit code. The task has no input. Ctrl-C stops "
+              "its ports. Passes on standard output and standard error byte for byte, up to 1 GB. Exits with the "
+              "task's exit code, or with 1 if that is 0 and output may be missing. The task has no input. Ctrl-C stops "
               "waiting, but the task keeps running.");
   AppsCommand command(context, flags);
   flags.boolean("detach", &command.detach, "Don't wait for the result.");
@@ -72,6 +74,7 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   const std::string line = joined(words, " ");
   if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
     return context.fail("Invalid command", fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
+  context.terminal.set_for_result(true);
   return command.run(true, [&](Apps& apps) -> Result<int> {
     cluster::LogSources found;
     cluster::LogSources* sources = command.detach || command.json ? nullptr : &found;
@@ -83,12 +86,15 @@ int apps_run_command(Context& context, const Arguments& arguments) {
       return 0;
     }
     const Signals signals(context);
-    const Result<Run> run = cluster::await_run(apps, requested, sources);
+    cluster::OutputDelivery output(
+        apps, found, [&](const OutputPiece& piece) { return print_task_output(context.terminal, piece); });
+    const Result<Run> run = cluster::await_run(apps, requested, command.json ? nullptr : &output);
     if (!run.ok()) return command.end_wait(run.error());
+    const bool is_whole = context.check(output.verdict(*run));
     if (command.json) context.print(json_text(json_of(*run), 2) + "\n");
     if (!command.json && run->exit_code.value_or(0) != 0)
       apps.reporter.note(fmt::format("The run of {} failed: {}", run->service, run->why));
-    if (run->exit_code) return *run->exit_code;
+    if (run->exit_code) return *run->exit_code == 0 && !is_whole ? 1 : *run->exit_code;
     return context.fail(
         fmt::format("The run of {} {}", run->service, run->state == RunState::kLost ? "is lost" : "failed"),
         run->why + ". It is not repeated.");

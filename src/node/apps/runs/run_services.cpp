@@ -5,6 +5,7 @@
 
 #include "docker/fields.h"
 #include "docker/labels.h"
+#include "node/apps/output/output_file.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volumes.h"
 
@@ -58,6 +59,10 @@ Json run_spec(const Run& run, const Service& service) {
   container["Healthcheck"] = {{"Test", Json::array({"NONE"})}};
   container["Labels"][kRunLabel] = run.id;
   if (!run.command.empty()) container["Args"] = run.command;
+  if (run.delivers_output) {
+    container.erase("TTY");  // a terminal merges the streams, and changes the line ends
+    task["LogDriver"] = {{"Name", "local"}, {"Options", output_log_options()}};
+  }
   Json labels{{kRunLabel, run.id}};
   if (service.labels.contains(kIdleLabel)) labels[kRunOfLabel] = service.id;
   if (service.labels.contains(kRegistryErrorLabel))

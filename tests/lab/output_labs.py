@@ -1,0 +1,121 @@
+"""The output of `terrace apps run`, on real Docker Engines. ./terrace-dev lab-test runs these cases."""
+
+import gzip
+import hashlib
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import time
+from unittest import mock
+
+import lab
+import releases
+import swarm
+from data_labs import PLAIN
+from swarm_apps import AppsCase
+
+BOX = PLAIN | {"image": "box:1", "command": ["sleep", "9999"]}
+LINE = b"0123456789" * 4 + b"\n"
+
+
+def numbers(last: int) -> bytes:
+    return b"".join(b"%d\n" % each for each in range(1, last + 1))
+
+
+class RunOutput(AppsCase):
+    def begin_shop(self, *options: str) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
+        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep"], {})
+        self.begin("-workers=1", f"-preload={image}", *options)
+        services = {"web": BOX, "odd": BOX | {"tty": True, "logging": {"driver": "none"}}}
+        self.terrace("apps", "deploy", self.write_app("shop", {"services": services}))
+
+    def start(self, script: str, service: str = "web") -> subprocess.Popen[bytes]:
+        words = ["lab", "exec", f"-dir={self.swarm.directory}", "terrace", "apps", "run", "shop", service]
+        command = subprocess.Popen(
+            [lab.TERRACE, *words, "--", "sh", "-c", script],
+            env=lab.environment(),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            bufsize=0,
+        )
+        self.enterContext(command)
+        self.addCleanup(command.kill)
+        return command
+
+    def assert_delivers(self, script: str, output: bytes, errors: bytes = b"", service: str = "web") -> None:
+        began = time.monotonic()
+        command = self.start(script, service)
+        got, said = command.communicate(timeout=600)
+        self.assertEqual((command.returncode, said, len(got)), (0, errors, len(output)), script)
+        self.assertTrue(got == output, script)
+        lab.note(f"{len(output)} bytes of {script[:20]}", None, time.monotonic() - began)
+
+    def test_each_byte_arrives(self) -> None:
+        self.begin_shop("-size=1")
+        self.assert_delivers("true", b"")
+        odd = r"printf 'a\r\n\n\0\377'; echo note >&2; head -c 16384 /dev/zero; echo; printf end"
+        self.assert_delivers(odd, b"a\r\n\n\0\xff" + bytes(16384) + b"\nend", b"note\n", "odd")
+        self.assert_delivers(
+            "head -c 16384 /dev/zero; echo; yes € | head -n 20000 | tr -d '\\n'",
+            bytes(16384) + b"\n" + "€".encode() * 20000,
+        )
+        command = self.start("seq 300000 | gzip >/out; sha256sum </out >&2; cat /out")
+        packed, digest = command.communicate(timeout=300)
+        self.assertEqual((command.returncode, digest.split()[0].decode()), (0, hashlib.sha256(packed).hexdigest()))
+        self.assertTrue(gzip.decompress(packed) == numbers(300000))
+        self.assertNotIn("incomplete", self.terrace("apps", "run", "shop", "web", "none", expect=127))
+
+        old = str(releases.terrace(releases.LAST))
+        self.assertEqual(self.swarm.run("exec", old, "apps", "run", "-cluster=lab", "shop", "web", "echo", "a"), "a\n")
+
+        self.assert_delivers("seq 3000000", numbers(3000000))
+        before = self.peaks()
+        self.assert_delivers(f"yes {LINE.decode().strip()} | head -n 2500000", LINE * 2500000)
+        after = self.peaks()
+        print(f"The agents' peak memory in KiB: {before}, and after 100 MB {after}", flush=True)
+        self.assertLess(max(after[node] - before[node] for node in after), 20 << 10)
+
+        command = self.start("head -c 1100000000 /dev/zero")
+        with open(os.devnull, "wb") as nowhere:
+            shutil.copyfileobj(command.stdout, nowhere)
+        self.assertEqual(command.wait(timeout=300), 1)
+        self.assertIn(b"limit", command.stderr.read())
+
+    def test_the_last_release_shows_lines_and_is_no_success(self) -> None:
+        run = ["exec", lab.TERRACE, "apps", "run", "-cluster=lab"]
+        self.enterContext(mock.patch.object(lab, "TERRACE", str(releases.terrace(releases.LAST))))
+        self.begin_shop("-size=1")
+        self.assertRegex(self.swarm.run(*run, "shop", "web", "echo", "a", expect=1), r"(?s)^a\n.*older agent")
+        self.swarm.run(*run, "shop", "web", "--", "sh", "-c", "exit 7", expect=7)
+        self.swarm.run(*run, "-json", "shop", "web", "echo", "a")
+
+    def peaks(self) -> dict[str, int]:
+        def peak(node: str) -> int:
+            agent = max(swarm.processes_with("cmdline", f"\0run\0-root={self.swarm.folder_of(node)}/"))
+            return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{agent}/status").read_text())[0])
+
+        return {node: peak(node) for node in self.swarm.all_nodes()}
+
+    def test_a_new_leader_goes_on_and_a_lost_node_is_an_error(self) -> None:
+        self.begin_shop("-size=3")
+        command = self.start("seq 2000000")
+        first = command.stdout.read(1)  # the command waits with the rest of its page
+        self.swarm.run("kill", "-stay", self.swarm.leader())
+        rest, _ = command.communicate(timeout=600)
+        self.assertEqual(command.returncode, 0)
+        self.assertTrue(first + rest == numbers(2000000))
+
+        command = self.start("echo one; sleep 999")
+        self.assertEqual(command.stdout.readline(), b"one\n")
+        self.swarm.run("kill", "-stay", "worker-1")
+        rest, said = command.communicate(timeout=600)
+        self.assertEqual((command.returncode, rest), (1, b""))
+        self.assertIn(b"4 bytes", said)
+
+
+if __name__ == "__main__":
+    lab.main()
