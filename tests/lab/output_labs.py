@@ -28,7 +28,7 @@ def numbers(last: int) -> bytes:
 class RunOutput(AppsCase):
     def begin_shop(self, *options: str) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep"], {})
+        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep", "echo"], {})
         self.begin("-workers=1", f"-preload={image}", *options)
         services = {"web": BOX, "odd": BOX | {"tty": True, "logging": {"driver": "none"}}}
         self.terrace("apps", "deploy", self.write_app("shop", {"services": services}))
@@ -50,6 +50,7 @@ class RunOutput(AppsCase):
         began = time.monotonic()
         command = self.start(script, service)
         got, said = command.communicate(timeout=600)
+        said = re.sub(rb"\[\w+ elapsed\].*\n", b"", said)
         self.assertEqual((command.returncode, said, len(got)), (0, errors, len(output)), script)
         self.assertTrue(got == output, script)
         lab.note(f"{len(output)} bytes of {script[:20]}", None, time.monotonic() - began)
@@ -69,7 +70,7 @@ class RunOutput(AppsCase):
         self.assertTrue(gzip.decompress(packed) == numbers(300000))
         self.assertNotIn("incomplete", self.terrace("apps", "run", "shop", "web", "none", expect=127))
 
-        old = str(releases.terrace(releases.LAST))
+        old = str(releases.terrace(releases.LAST) / "terrace")
         self.assertEqual(self.swarm.run("exec", old, "apps", "run", "-cluster=lab", "shop", "web", "echo", "a"), "a\n")
 
         self.assert_delivers("seq 3000000", numbers(3000000))
@@ -87,7 +88,7 @@ class RunOutput(AppsCase):
 
     def test_the_last_release_shows_lines_and_is_no_success(self) -> None:
         run = ["exec", lab.TERRACE, "apps", "run", "-cluster=lab"]
-        self.enterContext(mock.patch.object(lab, "TERRACE", str(releases.terrace(releases.LAST))))
+        self.enterContext(mock.patch.object(lab, "TERRACE", str(releases.terrace(releases.LAST) / "terrace")))
         self.begin_shop("-size=1")
         self.assertRegex(self.swarm.run(*run, "shop", "web", "echo", "a", expect=1), r"(?s)^a\n.*older agent")
         self.swarm.run(*run, "shop", "web", "--", "sh", "-c", "exit 7", expect=7)

@@ -30,6 +30,7 @@ int write_to_stdout(std::string_view bytes) {
 std::string for_terminal(std::string text) {
   static const RE2 kLineEnd("\r+\n", RE2::Latin1);
   RE2::GlobalReplace(&text, kLineEnd, "\n");
+  if (!text.empty() && !text.ends_with('\n')) text += '\n';  // the status line would erase the rest
   return visible(text);
 }
 

@@ -4,6 +4,7 @@ real agent and a mock Docker Engine. tests/lab/output_labs.py has the real one."
 import json
 import os
 import random
+import re
 import subprocess
 import unittest
 
@@ -32,7 +33,7 @@ class Output(apps_test.AppsCase):
 
     def finish(self, command):
         output, errors = command.communicate(timeout=60)
-        return command.returncode, output, errors
+        return command.returncode, output, re.sub(rb"\[\w+ elapsed\].*\n", b"", errors)
 
     def change_runs(self, change):
         """Calls `change` with the container and the task of each new run."""
