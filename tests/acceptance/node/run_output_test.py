@@ -60,6 +60,14 @@ class Output(apps_test.AppsCase):
         left = self.account.s3.list_objects_v2(Bucket=self.account.bucket, Prefix="etcd/apps/runs/shop/output/")
         self.assertEqual(left["KeyCount"], 0)
 
+    def test_a_task_cannot_steer_a_terminal(self):
+        self.engine.run_log = log_entries("stdout", b"\x1b[2Ja\r\nb")
+        screen, device = os.openpty()
+        self.addCleanup(os.close, screen)
+        self.addCleanup(os.close, device)
+        self.assertEqual(self.finish(self.start("run", "shop", "web", stdout=device))[0], 0)
+        self.assertIn(b"\\u001b[2Ja\r\nb\r\n", os.read(screen, 1 << 16))
+
     def test_output_arrives_while_the_task_runs(self):
         runs = []
 
