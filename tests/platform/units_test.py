@@ -114,6 +114,18 @@ class Disks(Script):
         self.assertEqual(self.prepare()[0], {"xvdc": "data"})
         self.assertIsNone(self.read("var/lib/terrace/formatting-data"))
 
+    def test_udev_reads_a_disk_again_until_its_label_has_a_link(self) -> None:
+        def triggered() -> list[str]:
+            self.prepare()
+            return [os.path.basename(each) for each in self.asked() if each.startswith("udevadm trigger")]
+
+        docker = self.disk("xvdb")
+        self.disk("xvdc")
+        self.assertEqual(triggered(), ["xvdb", "xvdc"])
+        (docker.parent / "disk/by-label").mkdir(parents=True)
+        (docker.parent / "disk/by-label/docker").symlink_to(docker)
+        self.assertEqual(triggered(), ["xvdc"])
+
     def test_only_a_new_data_disk_of_containers_gets_btrfs(self) -> None:
         for name in "mount", "umount", "btrfs", "chmod", "chattr", "systemctl", "modprobe":
             self.tool(name, "")
