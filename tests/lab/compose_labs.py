@@ -9,8 +9,9 @@ from data_labs import PLAIN, DataCase
 sys.path.append(str(world.ROOT / "tools" / "agree"))
 from compose import readers, run_command  # noqa: E402
 
-# Together they have work that ends, retries, checks by own names, and a server that needs the work of a service.
-SEEDS = [9, 12, 30, 58]
+# Together they have work that ends, retries, checks by own names, a server that needs the work of a service, and a
+# server that Docker does not restart.
+SEEDS = [9, 12, 30, 58, 59]
 
 
 class ComposeUp(lab.LabCase):

@@ -83,6 +83,14 @@ TEST(AppsEndings, RetriesCountFailuresAndNoDrains) {
   EXPECT_EQ(ending(service, {failed, failed, drained, failed}), Ending::kFailed);
 }
 
+TEST(AppsEndings, ATaskWhoseContainerDockerHasRemovedStartsAgain) {
+  DockerView docker{{}, {ended(TaskState::kFailed, Ender::kNotTold), ended(TaskState::kFailed, Ender::kNotTold)}};
+  for (SwarmTask& task : docker.tasks) task.error = "No such container: shop_seed.1.t";
+  explain_tasks(docker, {}, seconds(100));
+  EXPECT_EQ(ending(supervised(RestartCondition::kNone), docker.tasks), Ending::kStopped);
+  EXPECT_EQ(ending(supervised(RestartCondition::kOnFailure, 1), docker.tasks), Ending::kStopped);
+}
+
 TEST(AppsEndings, ADeployStartsWhatIsGivenUpAndADoneReplicaIsNotMissing) {
   const auto view_of = [](const DockerView& docker) { return applications_in(docker, seconds(100)).at("shop").at(0); };
   DockerView docker{{supervised(RestartCondition::kOnFailure, 1)},
