@@ -27,8 +27,8 @@ PAGE = f"""#!/bin/sh
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
 {PSQL} -h db -c "SELECT 'version $VERSION'"
 """
-# A thirtieth of IPVS's 900 seconds, and of the keepalive's 300.
-IDLE_SECONDS, KEEPALIVE_SECONDS = 30, 10
+# A thirtieth of IPVS's 900 seconds, of the keepalive's 300, and of the 75 that Linux leaves after each probe.
+IDLE_SECONDS, KEEPALIVE_SECONDS, PROBE_SECONDS = 30, 10, 2
 # As `ipvsadm --set` does, with IP_VS_SO_SET_TIMEOUT.
 SHORTEN = f"socket(S, 2, 3, 255) && setsockopt(S, 0, 1162, pack(q(iii), {IDLE_SECONDS}, 0, 0)) or die"
 
@@ -93,7 +93,8 @@ class VirtualAddresses(lab.LabCase):
         print(one.run("exec", "terrace", "apps", "deploy", "-timeout=25m", write_project(folder / "shop", 2)))
         self.until_version(url, 2)
         answered, lost = one.answers()
-        print(f"Both changed: {answered} requests, {len(lost)} lost", flush=True)
+        # As under Compose, each old task stops before the new one starts.
+        print(f"Both changed: {answered + len(lost)} requests, {len(lost)} lost", flush=True)
         self.assertEqual(one.sh("worker-1", "docker ps -qf name=shop_db"), database)
         self.assertNotIn("Failed", one.sh("etcd-1", "docker service ps shop_proxy"))
         self.an_idle_connection_survives()
@@ -105,7 +106,8 @@ class VirtualAddresses(lab.LabCase):
             "worker-1",
             f"set -e; for each in /run/docker/netns/lb_*; do nsenter --net=$each perl -e '{SHORTEN}'; done; "
             "for each in $(docker ps -qf name=shop_ | xargs docker inspect --format={{.State.Pid}}); do "
-            f"nsenter --target=$each --net sh -c 'echo {KEEPALIVE_SECONDS} >{setting}'; done",
+            f"nsenter --target=$each --net sh -c 'echo {KEEPALIVE_SECONDS} >{setting}; "
+            f"echo {PROBE_SECONDS} >/proc/sys/net/ipv4/tcp_keepalive_intvl'; done",
         )
         query = f"timeout {5 * IDLE_SECONDS} {PSQL} -c 'SELECT 42, pg_sleep({2 * IDLE_SECONDS})' "
         as_linux = "\"host=db keepalives_idle=7200 options='-c tcp_keepalives_idle=7200'\""
