@@ -251,7 +251,8 @@ class AppsController : public testing::Test {
   Deployer deployer_{clock_,
                      tasks_,
                      {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, volumes_.ledger(),
-                      std::bind_front(&VolumeKeeper::place, &volumes_), stacks_, log_, root_},
+                      std::bind_front(&VolumeKeeper::place, &volumes_), stacks_, log_, root_,
+                      [](const std::string&) { return std::string(); }},
                      desired_,
                      observed_,
                      [this] { ++hurries_; }};
@@ -584,7 +585,9 @@ TEST_F(AppsController, TasksOnANodeWithoutGossipAreReported) {
   EXPECT_FALSE(warns_after(seconds(1), {"b"}) || warns_after(seconds(14), {"b"}));
   EXPECT_TRUE(warns_after(seconds(1), {"b"}));
   EXPECT_TRUE(warns_after(seconds(1), {})) << "Docker does not tell";
+  EXPECT_TRUE(warns_after(seconds(1), {"a", "b"}) && warns_after(seconds(37), {"a", "b"})) << "b may not hear a yet";
   EXPECT_FALSE(warns_after(seconds(1), {"a", "b"}));
+  EXPECT_FALSE(warns_after(seconds(1), {"b"}) || warns_after(seconds(1), {"a", "b"})) << "a short silence";
 }
 
 TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {

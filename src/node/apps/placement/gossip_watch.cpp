@@ -12,6 +12,9 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kGossipReportDelay = std::chrono::seconds(15);  // a restarted node needs a few seconds to rejoin
+// A node returns to each other node separately, so the leader may be the first to hear it. A connection that began
+// during the fault takes 10 seconds to fail, and nodes exchange their tasks' addresses every 30 (moby's networkdb).
+constexpr Duration kGossipRecovery = std::chrono::seconds(40);
 
 }  // namespace
 
@@ -24,9 +27,14 @@ Task<Status<>> GossipWatch::observe() {
   if (heard.empty()) co_return Failure{"Docker lists no peers of the network ingress"};
   std::set<std::string> silent;
   for (const SwarmNode& node : observed_.docker().nodes) {
-    if (!heard.contains(node.address)) silent.insert(node.instance);
+    if (node.is_up() && !heard.contains(node.address)) silent.insert(node.instance);
   }
-  silent_.observe(silent, clock_.monotonic());
+  const Duration now = clock_.monotonic();
+  silent_.observe(silent, now);
+  for (const std::string& instance : silent) {
+    if (silent_.has_lasted(instance, kGossipReportDelay, now)) isolated_[instance] = now;
+  }
+  std::erase_if(isolated_, [&](const auto& each) { return now - each.second >= kGossipRecovery; });
   co_return Status<>();
 }
 
@@ -34,13 +42,17 @@ void GossipWatch::add_to(AppsReport& report) const {
   for (AppReport& app : report.applications) {
     for (ServiceView& service : app.services) {
       std::set<std::string> instances;
+      bool is_silent = false;
       for (const auto& [instance, container] : service.containers) {
-        if (silent_.has_lasted(instance, kGossipReportDelay, clock_.monotonic())) instances.insert(instance);
+        if (!isolated_.contains(instance)) continue;
+        instances.insert(instance);
+        is_silent = is_silent || silent_.has_lasted(instance, {}, clock_.monotonic());
       }
       if (instances.empty()) continue;
       service.warnings[warning_code::kIsolated] = fmt::format(
-          "The swarm leader gets no gossip on port 7946 from {}, where {} runs. Tasks on other nodes may not find it.",
-          fmt::join(instances, ", "), service.name);
+          "The swarm leader {} on port 7946 from {}, where {} runs. Tasks on other nodes may not find it{}.",
+          is_silent ? "gets no gossip" : "gets gossip again", fmt::join(instances, ", "), service.name,
+          is_silent ? "" : " yet");
       break;  // one warning for each application
     }
   }

@@ -2,6 +2,7 @@
 // tasks and those of the other nodes no longer find each other by name. Runs on the swarm leader.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "node/apps/state/observed_state.h"
@@ -23,7 +24,8 @@ class GossipWatch {
   DockerEngine& docker_;
   const ObservedState& observed_;
   const Clock& clock_;
-  FirstSeen silent_;  // by instance
+  FirstSeen silent_;                          // by instance
+  std::map<std::string, Duration> isolated_;  // by instance: when it last was. It may be back, but not with all nodes
 };
 
 }  // namespace terrace::node
