@@ -9,10 +9,13 @@
 
 namespace terrace::inline app {
 
+// Docker's tail counts each 16 KiB of a line.
 bool fills_tail(const std::vector<LogLine>& lines, uint64_t tail) {
   std::map<std::string, uint64_t> counts;
-  return std::ranges::any_of(lines,
-                             [&](const LogLine& line) { return ++counts[line.request ? "" : line.task] >= tail; });
+  constexpr size_t kPartBytes = 16U << 10U;
+  return std::ranges::any_of(lines, [&](const LogLine& line) {
+    return (counts[line.request ? "" : line.task] += 1 + (line.text.size() / kPartBytes)) >= tail;
+  });
 }
 
 void select_lines(const LogRequest& request, std::vector<LogLine>* lines) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "app/log_selection.h"
 #include "base/loop.h"
 #include "docker/docker_view.h"
 #include "node/apps/data/run_result.h"
@@ -56,6 +57,12 @@ TEST_F(SwarmLogs, AddsEachWholeLineOnceWhereverTheFollowingEnds) {
     followed_ = all.substr(0, size);
     EXPECT_EQ(read({.service = "s", .max_bytes = 1000}, {"n1"}), expected.at(size / line(1).size())) << size;
   }
+}
+
+TEST(LogTail, CountsEachPartOfALongLine) {
+  const std::vector<LogLine> lines = {{"", "web.1", std::string(100'000, 'x')}, {"", "web.1", "end"}};
+  EXPECT_TRUE(fills_tail(lines, 8));
+  EXPECT_FALSE(fills_tail(lines, 9));
 }
 
 TEST_F(SwarmLogs, FollowsWithinTheQuerysLimits) {
