@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/age.h"
 #include "cluster/leader_requests.h"
 
 namespace terrace::cluster {
@@ -17,9 +16,16 @@ bool restic_knows(const std::string& region) {
   return region != "ap-east-2" && region != "ap-southeast-6";
 }
 
+// AWS tells its time in whole seconds, so a clock that agrees with it orders two requests better.
+int64_t request_time(const Cluster& cluster) {
+  const Duration own = cluster.loop.clock().wall(), corrected = cluster.aws_time();
+  return whole_milliseconds(std::chrono::abs(corrected - own) < std::chrono::seconds(2) ? own : corrected);
+}
+
 Result<std::string> request_data_job(const Cluster& cluster, Reporter& reporter, DataRequest request, std::string id) {
   if (id.empty()) id = cluster.random.uuid().substr(0, 8);
-  request.time = whole_seconds(cluster.aws_time());
+  request.sent = request_time(cluster);
+  request.time = request.sent / 1000;
   request.origin = cluster.origin();
   TRY(send_request(cluster, reporter, Leader::kSwarm,
                    [&] { return cluster.write(kDataRequest.of(id), std::move(request)); }));

@@ -17,6 +17,9 @@ bool wants_backups(const Values& values);
 // Returns whether the default image of restic can reach a bucket there.
 bool restic_knows(const std::string& region);
 
+// Returns the time by which the swarm leader orders requests, in milliseconds.
+int64_t request_time(const Cluster& cluster);
+
 // Returns the job's ID.
 Result<std::string> request_data_job(const Cluster& cluster, Reporter& reporter, DataRequest request,
                                      std::string id = "");

@@ -23,8 +23,8 @@ Status<> send_request(const Cluster& cluster, Reporter& reporter, Leader leader,
                       const std::function<Status<>()>& write);
 
 // Waits as wait_until() does. A failed read says nothing about the request, so the wait goes on for a while, and then
-// fails with kTimeout. That error and an interrupt end with the sentences `continues`. `probe` gives its own verdicts
-// the codes kRefused and kConflict.
+// fails with kTimeout. That error and an interrupt end with the sentences `continues`. `probe` may change those, and
+// gives its own verdicts the codes kRefused and kConflict.
 Status<> await_leader(const Cluster& cluster, Reporter& reporter, const WaitOptions& options,
                       const std::string& continues, const std::function<Result<Poll>()>& probe);
 

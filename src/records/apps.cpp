@@ -92,6 +92,12 @@ void describe(Fields& fields, ProjectOrigin& origin) {
   fields.optional("folders", origin.folders);
 }
 
+void describe(Fields& fields, Withdrawal& withdrawal) {
+  fields.required("request", withdrawal.request);
+  fields.always("back_to", withdrawal.back_to);
+  fields.always("who", withdrawal.who);
+}
+
 void describe(Fields& fields, DesiredApp& desired) {
   fields.layout = Layout::kIndented;
   fields.required("request", desired.request);
@@ -110,6 +116,8 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("maintenance", desired.maintenance);
   fields.optional("empty_volumes", desired.empty_volumes);
   fields.optional("project", desired.project);
+  fields.optional("sent", desired.sent);
+  fields.optional("withdrawn", desired.withdrawn);
 }
 
 void describe(Fields& fields, Awaited& awaited) {

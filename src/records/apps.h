@@ -79,6 +79,14 @@ struct ProjectOrigin {
   bool operator==(const ProjectOrigin&) const = default;
 };
 
+// A request that was cancelled before it began.
+struct Withdrawal {
+  std::string request;
+  std::string back_to;  // the request that has taken its place
+  std::string who;
+  bool operator==(const Withdrawal&) const = default;
+};
+
 // The desired state of an application.
 struct DesiredApp {
   std::string request;  // a new id for each request
@@ -97,6 +105,8 @@ struct DesiredApp {
   std::optional<Maintenance> maintenance = {};
   std::optional<EmptyVolumes> empty_volumes = {};
   std::optional<ProjectOrigin> project = {};  // nullopt until a command of version 0.3 has deployed it
+  int64_t sent = 0;                           // the time of `change`, in milliseconds
+  std::optional<Withdrawal> withdrawn = {};   // the last one
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }

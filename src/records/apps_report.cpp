@@ -143,6 +143,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("old_proxies", report.old_proxies);
   fields.optional("architectures", report.architectures);
   fields.optional("usage", report.usage);
+  fields.optional("requests", report.requests);
 }
 
 }  // namespace terrace::inline records

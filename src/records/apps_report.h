@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "records/apps.h"
 #include "records/data_report.h"
+#include "records/pending.h"
 #include "records/repairs.h"
 #include "records/runs.h"
 #include "records/usage.h"
@@ -146,6 +147,8 @@ inline constexpr const char* kHealthyOrder = "healthy_order";        // depends_
 inline constexpr const char* kComposeRules = "compose_rules";        // each depends_on, and services that end
 inline constexpr const char* kImport = "import";                     // DataRequest::imported
 inline constexpr const char* kFolderVolumes = "folder_volumes";      // it erases no folder through a volume's name
+inline constexpr const char* kCancel = "cancel";                     // and AppsReport::requests
+inline constexpr const char* kEntrypoint = "entrypoint";             // RunRequest::entrypoint
 inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it
 }  // namespace feature
 
@@ -166,6 +169,7 @@ struct AppsReport {
   std::set<std::string> old_proxies = {};      // those whose agents do not tell
   std::set<std::string> architectures = {};    // of the workers: "amd64", "arm64"
   std::optional<Usage> usage = {};             // nullopt in the reports of older agents
+  std::vector<PendingRequest> requests = {};   // the oldest first
 };
 
 // Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text

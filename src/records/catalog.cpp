@@ -104,6 +104,8 @@ const Record<OutputRequest> kOutputRequest = declare_record<OutputRequest>(
     "etcd/apps/runs/{APP}/requests/{ID}.json", 4 * kKiB, "a request for a run's output", kDelete, RecordKind::kPassing);
 const Record<OutputPage> kOutputPage = declare_record<OutputPage>(
     "etcd/apps/runs/{APP}/output/{ID}.json", 8 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
+const Record<CancelRequest> kAppCancel = declare_record<CancelRequest>(
+    "etcd/apps/runs/{APP}/{ID}.cancel", 4 * kKiB, "`apps cancel` for a run or a deploy", kDelete, RecordKind::kPassing);
 const Record<LogRequest> kLogRequest = declare_record<LogRequest>(
     "etcd/apps/requests/{ID}.json", 16 * kKiB, "a request of `apps logs`", kDelete, RecordKind::kPassing);
 const Record<LogResponse> kLogResponse = declare_record<LogResponse>(
@@ -120,6 +122,8 @@ const Record<DataBook> kDataBook = declare_record<DataBook>(
     "Restore its previous version in S3, or delete it and repeat any restore that was going on.");
 const Record<DataRequest> kDataRequest = declare_record<DataRequest>(
     "etcd/apps/jobs/{ID}.json", 2 * kMiB, "a request for one of those", kDelete, RecordKind::kPassing);
+const Record<CancelRequest> kJobCancel = declare_record<CancelRequest>(
+    "etcd/apps/jobs/{ID}.cancel", 4 * kKiB, "`apps cancel` for one of those", kDelete, RecordKind::kPassing);
 
 const Record<AlarmSettings> kAlarmSettings = declare_record<AlarmSettings>(
     "etcd/settings/alarms.json", 64 * kKiB, "where the alarms' metrics go", "Run \"terrace up alarms\".");

@@ -60,6 +60,7 @@ extern const Record<RunBook> kRunBook;
 extern const Record<RunRequest> kRunRequest;
 extern const Record<OutputRequest> kOutputRequest;
 extern const Record<OutputPage> kOutputPage;
+extern const Record<CancelRequest> kAppCancel;
 extern const Record<LogRequest> kLogRequest;
 extern const Record<LogResponse> kLogResponse;
 extern const Record<DatabaseBook> kDatabaseBook;
@@ -67,6 +68,7 @@ extern const Record<DatabaseRoots> kDatabaseRoots;
 extern const Record<RotationRequest> kRotationRequest;
 extern const Record<DataBook> kDataBook;
 extern const Record<DataRequest> kDataRequest;
+extern const Record<CancelRequest> kJobCancel;
 
 // Settings
 extern const Record<AlarmSettings> kAlarmSettings;

@@ -54,6 +54,7 @@ void describe(Fields& fields, DataRequest& request) {
   fields.optional("instances", request.instances);
   fields.optional("copies", request.copies);
   fields.optional("imported", request.imported);
+  fields.optional("sent", request.sent);
   describe(fields, request.scope);
   describe(fields, request.origin);
   if (fields.is_reading() && request.kind == DataJobKind::kRestore && !request.source)
@@ -92,6 +93,8 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("previous_snapshot", job.previous_snapshot);
   fields.optional("warnings", job.warnings);
   fields.optional("untried", job.untried);
+  fields.optional("cancelled_by", job.cancelled_by);
+  fields.optional("cancelling", job.is_cancelling);
   if (fields.is_reading() && job.is_active() && job.next >= job.steps.size())
     throw InvalidField{"is not a step", "next"};
 }
@@ -120,6 +123,7 @@ void describe(Fields& fields, DataBook& book) {
   fields.required("jobs", book.jobs);
   fields.always("applications", book.apps);
   fields.always("obsolete", book.obsolete);
+  fields.optional("waiting", book.waiting);
 }
 
 }  // namespace terrace::inline records

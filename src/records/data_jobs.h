@@ -56,6 +56,7 @@ struct DataRequest {
   std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
   RestoreScope scope = {};                               // `source` and `copies` have nothing else
   std::optional<ImportedData> imported = {};             // then `source` is no backup
+  int64_t sent = 0;                                      // `time` in milliseconds
   bool operator==(const DataRequest&) const = default;
 };
 
@@ -130,6 +131,8 @@ struct DataJob {
   std::string previous_snapshot = {};      // a move: the copy before the latest, which the receiving node has
   std::vector<std::string> warnings = {};  // sentences
   std::string untried = {};                // a check: why it tries no restore
+  std::string cancelled_by = {};
+  bool is_cancelling = false;  // it gives up as soon as its present step has stopped
   bool operator==(const DataJob&) const = default;
 
   bool is_active() const { return state == DataJobState::kActive; }
@@ -160,7 +163,8 @@ struct BackupState {
 struct DataBook {
   std::vector<DataJob> jobs;  // the oldest first
   std::map<std::string, BackupState> apps;
-  NodeVolumes obsolete;  // only from older agents, until the ledger has them
+  NodeVolumes obsolete;                // only from older agents, until the ledger has them
+  std::set<std::string> waiting = {};  // the IDs of the requests that a leader has accepted, and not begun
   bool operator==(const DataBook&) const = default;
 };
 

@@ -66,6 +66,9 @@ void describe(Fields& fields, DataJobReport& job) {
   describe(fields, job.scope);
   fields.optional("warnings", job.warnings);
   fields.optional("untried", job.untried);
+  fields.optional("cancelled_by", job.cancelled_by);
+  fields.optional("first_backup", job.first_backup);
+  if (fields.is_reading() || job.ended != 0) fields.always("ended", AsTime{job.ended});
 }
 
 void describe(Fields& fields, RestoreHistory& history) {

@@ -64,6 +64,9 @@ struct DataJobReport {
   RestoreScope scope = {};
   std::vector<std::string> warnings = {};  // sentences about what it has left out
   std::string untried = {};                // a check: why it has tried no restore
+  std::string cancelled_by = {};
+  std::string first_backup = {};  // a repeated restore: the backup that the first one has taken
+  int64_t ended = 0;              // 0 while it is active, and in the reports of older agents
 };
 
 // What is known of an application's restores.

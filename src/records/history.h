@@ -38,6 +38,7 @@ inline constexpr const char* kSucceeded = "succeeded";
 inline constexpr const char* kRolledBack = "rolled back";
 inline constexpr const char* kFailed = "failed";
 inline constexpr const char* kSuperseded = "superseded";
+inline constexpr const char* kCancelled = "cancelled";
 inline constexpr const char* kStarted = "started";  // and left to Docker
 inline constexpr const char* kUnknown = "unknown";
 }  // namespace outcome

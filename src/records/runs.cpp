@@ -20,6 +20,17 @@ std::string to_string(RunState state) {
   return kRunStates.at(static_cast<size_t>(state));
 }
 
+Run RunRequest::run(std::string app, std::string id) const {
+  Run run{std::move(app), std::move(id), service};
+  run.command = command;
+  run.started = started;
+  run.delivers_output = delivers_output;
+  run.who = who;
+  run.sent = sent;
+  run.entrypoint = entrypoint;
+  return run;
+}
+
 void describe(Fields& fields, Run& run) {
   if (fields.is_reading()) run.state = RunState::kLost;
   fields.always("id", run.id);
@@ -33,6 +44,8 @@ void describe(Fields& fields, Run& run) {
   fields.optional("exit_code", run.exit_code);
   fields.optional("why", run.why);
   fields.optional("delivers_output", run.delivers_output);
+  fields.optional("from", run.who);
+  fields.optional("cancelled_by", run.cancelled_by);
 }
 
 struct BookedRun {
@@ -49,6 +62,7 @@ void describe(Fields& fields, BookedRun& booked) {
   fields.optional("undone", run.is_undone);
   fields.optional("retries", run.retries);
   if (run.is_active()) fields.always("command", run.command);
+  if (run.is_active()) fields.optional("entrypoint", run.entrypoint);
 }
 
 void describe(Fields& fields, RunBook::Schedule& schedule) {
@@ -62,6 +76,7 @@ void describe(Fields& fields, RunBook& book) {
   fields.required("runs", runs);
   for (BookedRun& each : runs) book.runs.push_back(std::move(each.run));
   fields.always("schedules", book.schedules);
+  fields.optional("waiting", book.waiting);
 }
 
 void describe(Fields& fields, RunRequest& request) {
@@ -69,6 +84,9 @@ void describe(Fields& fields, RunRequest& request) {
   fields.always("command", request.command);
   fields.always("started", AsTime{request.started});
   fields.optional("delivers_output", request.delivers_output);
+  fields.optional("who", request.who);
+  fields.optional("sent", request.sent);
+  fields.optional("entrypoint", request.entrypoint);
 }
 
 }  // namespace terrace::inline records

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 #include "records/document.h"
@@ -33,6 +34,10 @@ struct Run {
   bool is_undone = false;        // a migration whose data was restored or created anew since
   uint64_t retries = 0;          // that a migration has left after this run
   bool delivers_output = false;  // its task keeps all output on its node, for records/run_output.h
+  std::string who = {};
+  int64_t sent = 0;                          // the time of its request, in milliseconds
+  std::vector<std::string> entrypoint = {};  // empty for the service's own
+  std::string cancelled_by = {};
   bool operator==(const Run&) const = default;
 
   // Returns whether it is a failed migration that gets another run.
@@ -50,6 +55,7 @@ struct RunBook {
   };
   std::vector<Run> runs;                                             // the oldest first
   std::map<std::string, std::map<std::string, Schedule>> schedules;  // by application and service
+  std::set<std::string> waiting = {};  // the names of the requested runs that a leader has accepted, and not begun
   bool operator==(const RunBook&) const = default;
 };
 
@@ -59,6 +65,11 @@ struct RunRequest {
   std::vector<std::string> command;
   int64_t started = 0;
   bool delivers_output = false;
+  std::string who = {};  // these three are as in Run
+  int64_t sent = 0;
+  std::vector<std::string> entrypoint = {};
+
+  Run run(std::string app, std::string id) const;
 };
 
 std::string to_string(RunKind kind);    // "migration"

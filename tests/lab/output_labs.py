@@ -86,11 +86,13 @@ class RunOutput(AppsCase):
         self.assertEqual(command.wait(timeout=300), 1)
         self.assertIn(b"limit", command.stderr.read())
 
-    def test_the_last_release_shows_lines_and_is_no_success(self) -> None:
+    def test_the_last_release_shows_lines_and_fails_unless_they_are_short_text(self) -> None:
         run = ["exec", lab.TERRACE, "apps", "run", "-cluster=lab"]
         self.enterContext(mock.patch.object(lab, "TERRACE", str(releases.terrace(releases.LAST) / "terrace")))
         self.begin_shop("-size=1")
-        self.assertRegex(self.swarm.run(*run, "shop", "web", "echo", "a", expect=1), r"(?s)^a\n.*older agent")
+        self.assertRegex(self.swarm.run(*run, "shop", "web", "echo", "a"), r"(?s)^a\n.*older agent")
+        for script in "seq 30000", "echo a | gzip":
+            self.swarm.run(*run, "shop", "web", "--", "sh", "-c", script, expect=1)
         self.swarm.run(*run, "shop", "web", "--", "sh", "-c", "exit 7", expect=7)
         self.swarm.run(*run, "-json", "shop", "web", "echo", "a")
 

@@ -55,4 +55,18 @@ std::string scope_options(const RestoreScope& scope) {
   return options;
 }
 
+const DataJobReport* first_of_same_restores(const std::vector<DataJobReport>& jobs, const std::string& app,
+                                            const std::string& source, const RestoreScope& scope) {
+  const DataJobReport* first = nullptr;
+  for (const DataJobReport& each : jobs) {
+    if (each.app != app || each.kind != DataJobKind::kRestore || !each.has_replaced) continue;
+    if (each.source != source || each.scope != scope) {
+      first = nullptr;
+    } else if (first == nullptr) {
+      first = &each;
+    }
+  }
+  return first;
+}
+
 }  // namespace terrace::inline app

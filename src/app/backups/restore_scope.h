@@ -23,4 +23,8 @@ void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& prese
 // Returns the options of `terrace apps restore` for a scope, each after a space.
 std::string scope_options(const RestoreScope& scope);
 
+// Returns the first of the restores with this source and scope that have last replaced the application's data, or null.
+const DataJobReport* first_of_same_restores(const std::vector<DataJobReport>& jobs, const std::string& app,
+                                            const std::string& source, const RestoreScope& scope);
+
 }  // namespace terrace::inline app

@@ -23,8 +23,6 @@ using Json = nlohmann::json;
 // IPVS forgets a connection after 900 idle seconds, and Linux sends its first keepalive after 7,200.
 constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
 constexpr const char* kKeepaliveSeconds = "300";
-// A connection to it stays in the container, and a program that listens on it is reached from outside.
-constexpr const char* kOwnAddress = "0.0.0.0";
 
 // Returns all that Docker would replace a service's tasks for.
 Json task_of(const AppVersion& version, const Composition& composition, const std::string& name) {
@@ -98,7 +96,7 @@ void add_own_names(const std::string& app, const std::string& name, const AppSer
 }
 
 void add_keepalive(const AppService& typed, Json& service) {
-  const bool has_own = json_text(service.value("sysctls", Json())).find("tcp_keepalive_time") != std::string::npos;
+  const bool has_own = has_pair(service.value("sysctls", Json()), kKeepaliveSetting);
   if (!has_own && !typed.networks.contains("host")) set_pair(service["sysctls"], kKeepaliveSetting, kKeepaliveSeconds);
 }
 

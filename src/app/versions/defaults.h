@@ -11,6 +11,10 @@
 
 namespace terrace::inline app {
 
+// What a service's own names resolve to in its tasks.
+// A connection to it stays in the container, and a program that listens on it is reached from outside.
+inline constexpr const char* kOwnAddress = "0.0.0.0";
+
 struct ReadVersion {
   AppVersion version;
   Composition composition;

@@ -8,6 +8,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "cluster/account/listed_applications.h"
+#include "cluster/data_requests.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
@@ -301,6 +302,8 @@ Result<std::string> Apps::update_desired(const std::string& app, const Change& c
     TRY(edit(desired));
     desired.request = change.id;
     desired.change = change;
+    desired.sent = request_time(cluster);
+    desired.change->time = desired.sent / 1000;
     desired.who = cluster.who;
     desired.time = rfc3339(cluster.loop.clock().wall());
     return {};

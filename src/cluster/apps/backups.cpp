@@ -11,6 +11,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/data_requests.h"
+#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -109,8 +110,10 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
   return request_data_job(apps.cluster, apps.reporter, {kind, app});
 }
 
-Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout, const JobWatcher& watch) {
-  const char* continues = "The job continues in the cluster. To see its progress, run \"terrace apps volumes\".";
+Result<DataJobReport> await_data_job(Apps& apps, const JobName& name, Duration timeout, const JobWatcher& watch) {
+  const std::string goes_on = "The job continues in the cluster. To see its progress, run \"terrace apps\". ";
+  std::string continues = goes_on + cancel_advice(name.app, name.id);
+  WaitNotes notes;
   const WaitOptions options{.interval = std::chrono::milliseconds(500),
                             .timeout = timeout,
                             .timed_out = {Error::kTimeout, "The job is not done yet"}};
@@ -120,10 +123,19 @@ Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration
     const AppsReport report = TRY(apps.report());
     if (const Status<> is_current = apps.require_recent(report); !is_current.ok())
       return fail_with(Error::kTimeout, is_current.error().message, is_current.error().detail);
-    const DataJobReport* job = report.data ? find_data_job(*report.data, id) : nullptr;
-    apps.reporter.progress(job == nullptr ? "Waiting for the application's other jobs" : job->doing);
+    const DataJobReport* job = report.data ? find_data_job(*report.data, name.id) : nullptr;
+    if (job != nullptr && !job->doing.empty() && job->doing != last.doing) apps.reporter.say("  " + job->doing);
+    std::string state =
+        job == nullptr ? "Waiting for the swarm leader, or for the application's other jobs" : job->doing;
+    continues = goes_on + (report.features.contains(feature::kCancel) ? cancel_advice(name.app, name.id) : "");
+    if (const PendingRequest* own = find_request(report, name.app, name.id)) {
+      for (const std::string& line : notes.news(report, *own)) apps.reporter.say("  " + line);
+      if (!own->why_final.empty()) continues = goes_on + own->why_final;
+      for (const std::string& cause : wait_causes(report, *own)) continues += "\n\n" + cause;
+      if (!own->awaited.empty()) state = state_text(report, *own);
+    }
+    apps.reporter.progress(state);
     if (job == nullptr) return Poll::kWaiting;
-    if (!job->doing.empty() && job->doing != last.doing) apps.reporter.say("  " + job->doing);
     last = *job;
     if (watch) watched = watch(last);
     return watched.ok() && job->state == DataJobState::kActive ? Poll::kWaiting : Poll::kDone;

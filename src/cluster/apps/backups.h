@@ -32,10 +32,15 @@ Result<AppsReport> data_report(const Apps& apps, bool needs_backups);
 // Returns the ID of the job. `kind` is a backup or a check.
 Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKind kind);
 
+struct JobName {
+  std::string app;
+  std::string id;
+};
+
 using JobWatcher = std::function<Status<>(const DataJobReport&)>;  // gets each report of a job; may be empty
 
 // Reports each step, and returns the job once it has ended. After kTimeout and kInterrupted it continues in the
 // cluster.
-Result<DataJobReport> await_data_job(Apps& apps, const std::string& id, Duration timeout, const JobWatcher& watch);
+Result<DataJobReport> await_data_job(Apps& apps, const JobName& name, Duration timeout, const JobWatcher& watch);
 
 }  // namespace terrace::cluster

@@ -10,6 +10,11 @@ namespace {
 constexpr Duration kOutputPatience = std::chrono::minutes(5);  // for a node that reboots, or a new leader
 constexpr Duration kOutputRetryInterval = std::chrono::seconds(2);
 
+// An older agent silently drops lines beyond 1 MiB of Docker's log, where each has a time and its task's labels.
+constexpr uint64_t kSafeLogBytes = 1U << 20U;
+constexpr uint64_t kLogBytesOfLine = 500;
+constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
+
 std::string outcome_sentence(const Run& run) {
   if (run.is_active())
     return fmt::format("The run {} continues. To see its result, run \"terrace apps status {}\".", run.id, run.app);
@@ -37,6 +42,10 @@ Status<> OutputDelivery::verdict(const Run& run) const {
                   fmt::format("Standard output ends after {}. {}\n\n{}", count_text(delivered_, "byte"), *loss_,
                               outcome_sentence(run)));
   if (!lines_) return {};
+  if (log_bytes_ < kSafeLogBytes && !has_changed_bytes_) {
+    apps_.reporter.caution(doubt_ + " So the output is lines of the log, and includes standard error.");
+    return {};
+  }
   return refuse(
       "The output may be incomplete",
       fmt::format("{} It has only logs, which can lack lines, change binary data, and include standard error. "
@@ -89,6 +98,8 @@ Status<> OutputDelivery::deliver_lines(const Run& run) {
   const LogResponse response = TRY(run.is_active() ? lines_->next() : lines_->last(run.ended));
   OutputPiece piece;
   for (const LogLine& line : response.lines) piece.bytes += line.text + "\n";
+  log_bytes_ += piece.bytes.size() + (kLogBytesOfLine * response.lines.size());
+  has_changed_bytes_ = has_changed_bytes_ || piece.bytes.find(kReplacementCharacter) != std::string::npos;
   if (write(piece) && !response.error.empty() && !run.is_active()) loss_ = response.error + ". " + doubt_;
   return {};
 }

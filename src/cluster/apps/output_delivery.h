@@ -22,7 +22,8 @@ class OutputDelivery {
   // Delivers what is new. For a run that has ended, that is all the rest. Fails with kRefused if output is lost while
   // the run is active.
   Status<> deliver(const Run& run);
-  // After the run's end, fails unless all its output is known to be delivered.
+  // After the run's end, fails unless all its output is known to be delivered. For an older agent's short text, it
+  // only warns that the streams are mixed.
   Status<> verdict(const Run& run) const;
 
  private:
@@ -40,7 +41,9 @@ class OutputDelivery {
   uint64_t delivered_ = 0;  // bytes of standard output
   bool is_whole_ = false;
   std::optional<LogReader> lines_;
-  std::string doubt_;  // why there are only lines
+  std::string doubt_;       // why there are only lines
+  uint64_t log_bytes_ = 0;  // the most that those take in Docker's log
+  bool has_changed_bytes_ = false;
   std::optional<std::string> loss_;
 };
 

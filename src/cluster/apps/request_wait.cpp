@@ -6,6 +6,7 @@
 #include <tuple>
 #include "base/age.h"
 #include "cluster/apps/logs.h"
+#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -40,7 +41,9 @@ class RequestWait {
         app_(request.app),
         request_(request.id),
         shows_output_(shows_output),
-        started_(apps.cluster.now()) {}
+        started_(apps.cluster.now()) {
+    continues = progress_advice();
+  }
 
   Result<Poll> poll() {
     const AppsReport report = TRY(apps_.report());
@@ -53,6 +56,9 @@ class RequestWait {
     } else {
       const DesiredApp desired = TRY(apps_.run("Reading the desired state", kDesiredApp.of(app_).read(apps_.store())))
                                      .value.value_or(DesiredApp());
+      if (desired.withdrawn && desired.withdrawn->request == request_)
+        return fail_with(Error::kConflict, "This request was cancelled by " + desired.withdrawn->who,
+                         app_ + " stays as it was.");
       if (desired.request != request_)
         return fail_with(Error::kConflict,
                          fmt::format("This request was superseded by {} from {}",
@@ -69,13 +75,34 @@ class RequestWait {
     if (!blocked.empty() && elapsed >= kReportGracePeriod)
       return fail_with(Error::kTimeout, fmt::format("The swarm leader can't change {} now", app_),
                        blocked + " Your request is saved, and runs after that.");
-    apps_.reporter.progress("Waiting for " + (waiting_.empty() ? "the swarm" : waiting_));
+    const std::string cause = follow_queue(report);
+    apps_.reporter.progress(
+        waiting_.empty() && !cause.empty() ? cause : "Waiting for " + (waiting_.empty() ? "the swarm" : waiting_));
     return Poll::kWaiting;
   }
 
   std::optional<AppReport> ended;
+  // The end of the message after Ctrl-C or a timeout.
+  std::string continues;
 
  private:
+  std::string progress_advice() const {
+    return fmt::format("The change continues in the cluster. To see its progress, run \"terrace apps status {}\".",
+                       app_);
+  }
+
+  // Reports the requests that this one waits for. Returns its state.
+  std::string follow_queue(const AppsReport& report) {
+    continues = progress_advice();
+    const PendingRequest* own = find_request(report, app_, short_request_id(request_));
+    if (own == nullptr) return "";
+    for (const std::string& line : notes_.news(report, *own)) say_once(line, line);
+    if (own->doing.starts_with("Waiting: ")) say_once(own->doing.substr(own->doing.find(' ') + 1), own->doing);
+    if (own->why_final.empty()) continues += " " + cancel_advice(app_, own->id);
+    for (const std::string& cause : wait_causes(report, *own)) continues += "\n\n" + cause;
+    return state_text(report, *own);
+  }
+
   // Does not wait for the end of the rollback, which removes a new service and its output.
   void show_failed_tasks(const AppReport& app) {
     if (!app.failed.empty()) return show_output_once(app.failed_task, app.failed);
@@ -132,6 +159,7 @@ class RequestWait {
   Duration started_;
   std::string waiting_;
   std::set<std::string> printed_;
+  WaitNotes notes_;
   bool needs_gap_ = false;  // after the lines of a task
 };
 
@@ -193,11 +221,9 @@ const Run* failed_migration(const AppReport& app) {
 
 Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& request, Duration timeout,
                                                bool shows_output) {
-  const std::string continues = fmt::format(
-      "The change continues in the cluster. To see its progress, run \"terrace apps status {}\".", request.app);
   const WaitOptions options{.timeout = timeout, .timed_out = {Error::kTimeout, request.app + " is not done yet"}};
   RequestWait wait(apps, request, shows_output);
-  TRY(await_leader(apps.cluster, apps.reporter, options, continues, [&] { return wait.poll(); }));
+  TRY(await_leader(apps.cluster, apps.reporter, options, wait.continues, [&] { return wait.poll(); }));
   return std::move(wait.ended);
 }
 
@@ -247,29 +273,6 @@ void report_last_failure(Apps& apps, const AppReport& app) {
                   reader.set_timeout(kReportGracePeriod);
                   return reader.next();
                 });
-}
-
-Status<> warn_of_waiting_requests(const Apps& apps, const AppsReport& report, const std::string& app) {
-  Result<std::vector<std::string>> keys = std::vector{kDesiredApp.of(app).key};
-  if (app.empty()) keys = apps.run("Listing the requests", apps.store().list_keys(kDesiredApp.prefix()));
-  if (!keys.ok() && keys.error().code == Error::kDenied) return {};  // a deploy role sees only its own
-  if (!keys.ok()) return Failure{keys.error()};
-  for (const std::string& key : *keys) {
-    const std::optional<std::vector<std::string>> names = kDesiredApp.names_in(key);
-    if (!names) continue;
-    const std::string& name = names->front();
-    const Result<Stored<DesiredApp>> stored =
-        apps.run("Reading the desired state of " + name, kDesiredApp.of(name).read(apps.store(), IfDamaged::kNoValue));
-    if (!stored.ok() && stored.error().code != Error::kDenied) return Failure{stored.error()};
-    if (!stored.ok() || !stored->value) continue;
-    const DesiredApp& desired = *stored->value;
-    const AppReport* reported = find_app(report, name);
-    if (reported == nullptr ? desired.is_removed : reported->request == desired.request) continue;
-    apps.reporter.caution(one_line(fmt::format("A request for {} waits for the swarm leader: {}, from {} at {}.", name,
-                                               desired.is_removed ? "its removal" : "version " + desired.version,
-                                               desired.who, desired.time)));
-  }
-  return {};
 }
 
 std::vector<std::string> overrides_of(const AppReport& app) {

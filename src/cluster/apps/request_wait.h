@@ -22,7 +22,4 @@ std::vector<std::string> overrides_of(const AppReport& app);
 // Reports the last lines of a task that keeps a service from running, or that has lately failed a deploy.
 void report_last_failure(Apps& apps, const AppReport& app);
 
-// Warns of the stored requests that the swarm leader has not begun: that of `app`, or of all if it is empty.
-Status<> warn_of_waiting_requests(const Apps& apps, const AppsReport& report, const std::string& app);
-
 }  // namespace terrace::cluster

@@ -69,6 +69,7 @@ class Restore {
     TRY(choose_backup(backups));
     const RestoreIdentity identity{target_, backup_.id, options_.scope};
     const std::string running = TRY(running_restore(apps_.reporter, report_.data.value(), identity));
+    if (running.empty()) warn_of_repetition(apps_, report_.data.value(), identity);
     RequestedRestore requested{running};
     if (options_.scope.is_whole() || target_ == options_.app) requested.undo = options_.scope;
     if (!running.empty() && !options_.takes_secrets) return requested;

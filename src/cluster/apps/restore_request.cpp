@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "app/backups/restore_scope.h"
+#include "base/age.h"
+#include "cluster/pending_requests.h"
 #include "compose/files.h"
 
 namespace terrace::cluster {
@@ -14,7 +16,8 @@ Result<std::string> running_restore(Reporter& reporter, const DataReport& data, 
         fmt::format("{} is being restored from {}{}", job.app, job.source, app::scope_options(job.scope));
     if (job.source != restore.source || job.scope != restore.scope) {
       if (!job.is_starting)
-        return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place.");
+        return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place." +
+                                 (job.has_replaced ? "" : " " + cancel_advice(job.app, job.id)));
       reporter.say(doing + ". That data is in place, and this restore replaces it.");
       continue;
     }
@@ -22,6 +25,17 @@ Result<std::string> running_restore(Reporter& reporter, const DataReport& data, 
     return job.id;
   }
   return std::string();
+}
+
+void warn_of_repetition(const Apps& apps, const DataReport& data, const RestoreIdentity& restore) {
+  const DataJobReport* first = app::first_of_same_restores(data.jobs, restore.app, restore.source, restore.scope);
+  if (first == nullptr) return;
+  const int64_t now = whole_seconds(apps.cluster.aws_time());
+  apps.reporter.caution(fmt::format(
+      "The same restore of {} has {} {}. Another one drops what was written since.{}", restore.app,
+      first->state == DataJobState::kSucceeded ? "succeeded" : "replaced data, and then failed",
+      first->ended == 0 ? "lately" : age_text(first->ended, now) + " ago",
+      first->backup.empty() ? "" : " The data from before that restore is in the backup " + first->backup + "."));
 }
 
 std::string restore_job_id(const Cluster& cluster, const DataReport& data, const RestoreIdentity& restore) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <utility>
+#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 #include "node/database/database_url.h"
 
@@ -100,6 +101,12 @@ Result<std::string> await_rotation(Apps& apps, const Rotation& rotation, Duratio
       if (TRY(is_rotated(rotation.app, record, is_stored, report))) return Poll::kDone;
     }
     TRY(apps.require_recent(report));
+    std::string awaited = login.empty() ? "the new password" : "the tasks that still have the old password";
+    for (const PendingRequest& each : report.requests) {
+      if (each.app == rotation.app && !login.empty())
+        awaited = each.title() + (ending_command(each).empty() ? "" : ". " + cancel_advice(each.app, each.id));
+    }
+    apps.reporter.progress("Waiting for " + awaited);
     return Poll::kWaiting;
   }));
   return login;

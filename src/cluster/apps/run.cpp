@@ -3,30 +3,35 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
-#include "base/age.h"
+#include "cluster/data_requests.h"
+#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
 
-Result<Run> request_run(Apps& apps, const std::string& app, const std::string& service,
-                        std::vector<std::string> command, LogSources* sources) {
+Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, LogSources* sources) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  TRY(find_service(report, service));
+  TRY(find_service(report, request.service));
   TRY(apps.require_recent(all));
   if (!report.runs) return agent_too_old("\"terrace apps run\"");
+  if (!request.entrypoint.empty() && !all.features.contains(feature::kEntrypoint)) return agent_too_old("-entrypoint");
   if (sources != nullptr) *sources = TRY(find_log_sources(apps, app, report.version));
-  Run run{app, apps.cluster.random.uuid().substr(0, 8), service};
-  run.command = std::move(command);
-  run.started = whole_seconds(apps.cluster.aws_time());
-  TRY(apps.send(kRunRequest.of(app).of(run.id), {run.service, run.command, run.started, sources != nullptr}));
+  request.sent = request_time(apps.cluster);
+  request.started = request.sent / 1000;
+  request.who = apps.cluster.who;
+  request.delivers_output = sources != nullptr;
+  Run run = request.run(app, apps.cluster.random.uuid().substr(0, 8));
+  TRY(apps.send(kRunRequest.of(app).of(run.id), std::move(request)));
   return run;
 }
 
 Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
   bool has_explained = false;
-  const std::string continues = fmt::format(
-      "The run {} continues in the cluster. To see its result, run \"terrace apps status {}\".", run.id, run.app);
+  WaitNotes notes;
+  const std::string continues =
+      fmt::format("The run {} continues in the cluster. To see its result, run \"terrace apps status {}\". {}", run.id,
+                  run.app, cancel_advice(run.app, run.id));
   TRY(await_leader(apps.cluster, apps.reporter, {.timeout = Duration::max()}, continues, [&]() -> Result<Poll> {
     const AppsReport report = TRY(apps.report());
     TRY(apps.require_recent(report));
@@ -35,7 +40,11 @@ Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
     for (const Run& each : app->runs.value_or(std::vector<Run>())) {
       if (each.id == run.id) run = each;
     }
-    if (!app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
+    if (const PendingRequest* own = find_request(report, run.app, run.id)) {
+      for (const std::string& line : notes.news(report, *own)) apps.reporter.note(line);
+    }
+    const bool is_explained = report.features.contains(feature::kCancel);
+    if (!is_explained && !app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
       apps.reporter.note("The run waits for the deploy that is in progress.");
     if (output != nullptr) TRY(output->deliver(run));
     return run.is_active() ? Poll::kWaiting : Poll::kDone;

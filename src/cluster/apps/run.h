@@ -9,9 +9,9 @@
 
 namespace terrace::cluster {
 
-// Stores the request. If `sources` is not null, it takes where the run's output will be.
-Result<Run> request_run(Apps& apps, const std::string& app, const std::string& service,
-                        std::vector<std::string> command, LogSources* sources);
+// Stores the request, which has its service, command and entrypoint.
+// If `sources` is not null, it takes where the run's output will be.
+Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, LogSources* sources);
 
 // Returns the run when it has ended. Delivers its output, unless `output` is null. After kTimeout and kInterrupted the
 // run continues in the cluster.

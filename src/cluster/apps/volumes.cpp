@@ -85,7 +85,7 @@ std::vector<VolumeReport> all_volumes(const AppsReport& report) {
   return volumes;
 }
 
-Result<std::string> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent) {
+Result<JobName> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent) {
   const AppsReport report = TRY(data_report(apps, false));
   if (!node.empty() && !report.features.contains(feature::kVolumeCopies)) return agent_too_old("-node");
   CopyReports all = all_volumes(report);
@@ -122,11 +122,12 @@ Result<std::string> request_deletion(Apps& apps, const std::string& volume, cons
                   {"Deletion", fmt::format("Do you really want to delete {} of {}?", volume, request.app), what,
                    apps.cluster.values.name}));
   if (consent.auto_approve) apps.reporter.note(staying);
-  return request_data_job(apps.cluster, apps.reporter, std::move(request));
+  std::string id = TRY(request_data_job(apps.cluster, apps.reporter, request));
+  return JobName{request.app, std::move(id)};
 }
 
-Result<std::string> request_move(Apps& apps, const std::string& volume, const std::string& node,
-                                 const std::string& target) {
+Result<JobName> request_move(Apps& apps, const std::string& volume, const std::string& node,
+                             const std::string& target) {
   const AppsReport report = TRY(data_report(apps, true));
   if (!report.features.contains(feature::kVolumeCopies)) return agent_too_old("moving a single volume");
   const CopyReports copies = TRY(selected_copies(report.data.value().volumes, volume, node));
@@ -141,9 +142,10 @@ Result<std::string> request_move(Apps& apps, const std::string& volume, const st
                       ? "Only the named volumes that terrace has placed can move."
                       : "Its node is not ready, or another application, a global service or another mount uses a "
                         "volume of its services. Run \"terrace apps volumes\".");
-  return request_data_job(
-      apps.cluster, apps.reporter,
-      {.kind = DataJobKind::kMove, .app = copy.app, .instance = copy.instance, .volume = volume, .target = target});
+  const DataRequest request{
+      .kind = DataJobKind::kMove, .app = copy.app, .instance = copy.instance, .volume = volume, .target = target};
+  std::string id = TRY(request_data_job(apps.cluster, apps.reporter, request));
+  return JobName{copy.app, std::move(id)};
 }
 
 Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& volumes) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/apps/backups.h"
 #include "cluster/apps/deploy.h"
 #include "cluster/edits/data_loss.h"
 
@@ -13,10 +14,9 @@ namespace terrace::cluster {
 // Returns all volumes and writable bind mounts, also those that belong to no service of an application any more.
 std::vector<VolumeReport> all_volumes(const AppsReport& report);
 
-// These return the ID of the job. `node` selects one copy of the volume, and may be empty.
-Result<std::string> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent);
-Result<std::string> request_move(Apps& apps, const std::string& volume, const std::string& node,
-                                 const std::string& target);
+// `node` selects one copy of the volume, and may be empty.
+Result<JobName> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent);
+Result<JobName> request_move(Apps& apps, const std::string& volume, const std::string& node, const std::string& target);
 
 // Lets the application start with empty volumes. Repeats the rollout that was refused for them, if there was one.
 Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& volumes);

@@ -401,8 +401,10 @@ class Judge {
     verdict_.covers_applications = true;
     for (Problem& each : application_problems(facts_, report)) add(std::move(each));
     const auto running = std::ranges::count_if(report.applications, [](const AppReport& app) {
-      const auto is_stopped = [](const ServiceView& each) { return each.warnings.contains(warning_code::kStopped); };
-      return app.running() >= app.desired() && std::ranges::none_of(app.services, is_stopped) &&
+      const auto is_down = [](const ServiceView& each) {
+        return each.warnings.contains(warning_code::kStopped) || each.warnings.contains(warning_code::kCrashLoop);
+      };
+      return app.running() >= app.desired() && std::ranges::none_of(app.services, is_down) &&
              app.state != AppState::kFailed && app.state != AppState::kRemoving;
     });
     const int64_t all = std::ssize(report.applications);

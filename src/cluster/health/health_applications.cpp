@@ -9,6 +9,7 @@
 
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/pending_requests.h"
 
 namespace terrace::cluster {
 
@@ -18,6 +19,7 @@ using Level = Problem::Level;
 
 constexpr size_t kSwarmMessagesShown = 5;  // of each severity
 constexpr int64_t kLongestPublicGap_s = 45;
+constexpr int64_t kLongestBlock_s = 300;
 
 class AppJudge {
  public:
@@ -51,12 +53,21 @@ class AppJudge {
                          app_.name});
   }
 
+  // Returns the present cause, and then that of the last deploy's failure.
   std::string cause_or(const char* otherwise) const {
-    std::string cause = app_.why;
-    for (const ServiceView& each : app_.services) {
-      if (cause.empty() && !each.why.empty()) cause = each.name + ": " + each.why;
+    std::string present = app_.waiting;
+    for (const bool lacks_tasks : {true, false}) {
+      for (const ServiceView& each : app_.services) {
+        if (present.empty() && !each.why.empty() && lacks_tasks == (each.running < each.desired))
+          present = each.name + ": " + each.why;
+      }
     }
-    return cause.empty() ? otherwise : cause;
+    if (app_.why.empty()) return present.empty() ? otherwise : present;
+    // A rollback that has succeeded does not explain why tasks are missing now.
+    if (present.empty() && app_.state == AppState::kRolledBack && app_.is_degraded()) present = otherwise;
+    if (present.empty() || app_.why.find(present) != std::string::npos) return app_.why;
+    return fmt::format("{}{} Earlier, version {} failed: {}", present, present.ends_with('.') ? "" : ".", app_.failed,
+                       app_.why);
   }
 
   // Returns a public service that has no task, or null.
@@ -171,6 +182,28 @@ void add_swarm_messages(Level level, const char* code, const char* summary, std:
     problems.push_back({level, HealthArea::kApplications, code, summary, sentence, "terrace apps"});
 }
 
+// Warns of each request that waits for none, and has kept another one waiting for long.
+void add_blocking_requests(const AppsReport& report, int64_t now_s, std::vector<Problem>& problems) {
+  std::set<const PendingRequest*> named;
+  for (const PendingRequest& waiting : report.requests) {
+    if (waiting.awaited.empty() || now_s - waiting.waits_since < kLongestBlock_s) continue;
+    for (const PendingRequest* first : requests_ahead(report, waiting)) {
+      if (!first->awaited.empty() || !named.insert(first).second) continue;
+      const std::string command = ending_command(*first);
+      problems.push_back({Level::kWarning,
+                          HealthArea::kApplications,
+                          "app_blocked",
+                          fmt::format("Requests of {} wait for {}", waiting.app, first->title()),
+                          fmt::format("It is from {}, and has kept {} waiting for {}. {}.{}", first->who,
+                                      waiting.title(), age_text(waiting.waits_since, now_s), state_text(report, *first),
+                                      first->why_final.empty() ? "" : " " + first->why_final),
+                          command.empty() ? "terrace apps status " + first->app : command,
+                          {},
+                          waiting.app});
+    }
+  }
+}
+
 bool has_root_ca(const HealthFacts& facts) {
   const auto root = std::ranges::find(facts.certificates, kRootCa, &CertificateReport::name);
   return root != facts.certificates.end() && root->certificate;
@@ -255,6 +288,7 @@ std::vector<Problem> application_problems(const HealthFacts& facts, const AppsRe
   for (const Group& group : facts.groups) {
     for (const Node& node : group.nodes) judged.insert({node_down_text(node.id, false), node_down_text(node.id, true)});
   }
+  add_blocking_requests(report, facts.now_s, problems);
   if (report.data) add_backup_problems(facts, *report.data, problems);
   std::vector<std::string> news, failures;
   for (const std::string& sentence : report.problems) {

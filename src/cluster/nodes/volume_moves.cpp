@@ -4,10 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cluster/data_requests.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/nodes/roll_effects.h"
+#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -18,7 +20,12 @@ constexpr Duration kMoveWaitTimeout = std::chrono::minutes(10);  // while the sw
 
 }  // namespace
 
-Result<std::string> VolumeMoves::follow(const DataReport& report) {
+Result<std::string> VolumeMoves::follow(const AppsReport& all) {
+  if (const PendingRequest* own = find_request(all, request_.app, job_); own != nullptr && !own->awaited.empty()) {
+    awaits_job_ = true;
+    return fmt::format("the move of {} is queued. {}", request_.app, joined(wait_causes(all, *own), " "));
+  }
+  const DataReport& report = all.data.value();
   const DataJobReport* job = find_data_job(report, job_);
   if (job == nullptr) return fmt::format("the move of {} has not begun", request_.app);
   awaits_job_ = job->state == DataJobState::kActive;
@@ -38,6 +45,8 @@ Result<std::string> VolumeMoves::follow(const DataReport& report) {
     return lists(losses_.volumes, request_.instance, name) ||
            (may_lose_ && lists(losses_.stuck, request_.instance, name));
   };
+  if (!job->cancelled_by.empty())
+    return fail_with(Error::kOther, summary, job->error + " The node was not terminated.");
   if (left.empty() || !std::ranges::all_of(left, is_approved))
     return fail_with(
         Error::kOther, summary,
@@ -60,7 +69,7 @@ Result<std::string> VolumeMoves::step(const std::optional<AppsReport>& report,
     return std::string(expects_moves || !job_.empty() ? "the swarm leader does not report the volumes" : "");
   const DataReport& data = *report->data;
   if (!job_.empty()) {
-    if (std::string doing = TRY(follow(data)); !doing.empty()) return doing;
+    if (std::string doing = TRY(follow(*report)); !doing.empty()) return doing;
   }
   const auto is_leaving = [&](const std::string& instance) { return std::ranges::count(instances, instance) > 0; };
   for (const DataJobReport& job : data.jobs) {

@@ -28,7 +28,7 @@ class VolumeMoves {
   bool awaits_job() const { return awaits_job_; }
 
  private:
-  Result<std::string> follow(const DataReport& report);
+  Result<std::string> follow(const AppsReport& all);
 
   const Cluster& cluster_;
   Reporter& reporter_;

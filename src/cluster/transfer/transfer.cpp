@@ -100,6 +100,7 @@ class Import {
     const RestoreIdentity identity{
         options_.app, "import-" + short_hash(mark).substr(0, 8), {{copy_ ? copy_->name : kDatabasePart}}};
     if (std::string running = TRY(running_restore(apps_.reporter, data, identity)); !running.empty()) return running;
+    warn_of_repetition(apps_, data, identity);
     TRY(approve());
     DataRequest request = TRY(upload(identity));
     TRY(require_no_session_lock(host_, apps_.cluster));  // an upload can take long

@@ -31,7 +31,8 @@ Applications::Applications(const Parts& parts)
       deployer_(parts.clock, tasks_,
                 {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
                  observed_, volumes_.ledger(), std::bind_front(&VolumeKeeper::place, &volumes_), stacks_.settings(),
-                 parts.log, join_path(parts.root, "run/terrace/apps")},
+                 parts.log, join_path(parts.root, "run/terrace/apps"),
+                 [this](const std::string& app) { return databases_.problem_of(app); }},
                 desired_, observed_, parts.hurry),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, volumes_.ledger(), logins_, parts.log, parts.swarm,
@@ -45,6 +46,7 @@ Applications::Applications(const Parts& parts)
       data_({parts.loop, tasks_, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_,
              observed_, desired_, volumes_, runs_, parts.log, parts.hurry, parts.processes,
              join_path(parts.root, "run/docker.sock")}),
+      inbox_({parts.store, desired_, observed_, history_, runs_, data_, parts.log}),
       database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
                          parts.settings, join_path(parts.root, "run/docker.sock")}),
       databases_(parts.clock, tasks_, parts.store, database_effects_, parts.log),
@@ -82,13 +84,13 @@ Task<void> Applications::reconcile() {
   const Result<bool> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
-    runs_.expect_requests();
-    data_.expect_requests();
+    inbox_.expect_requests();
     databases_.expect_requests();
     logs_.start();
     output_.start();
     logins_.reset();
   }
+  co_await run_reading_stage("reading the requests", inbox_.read());
   co_await run_stage("reading the settings of the stacks", stacks_.refresh(reloaded.ok() && *reloaded));
   if (has_repository_ && stacks_.is_current())
     co_await run_stage("the applications of the repository", repository_.reconcile());
@@ -125,13 +127,19 @@ Task<bool> Applications::has_new_work() {
 }
 
 Task<void> Applications::change_applications(bool was_busy) {
-  if (runs_.is_loaded()) co_await run_stage("the runs", runs_.reconcile(data_));
-  if (runs_.is_loaded() && data_.is_loaded() && stacks_.is_current())
-    co_await run_stage("the jobs on data", data_.reconcile(was_busy));
+  co_await run_stage("cancelling deploys", inbox_.withdraw_deploys());
+  const bool has_runs = runs_.is_loaded() && inbox_.was_read();
+  if (has_runs) co_await run_stage("the runs", runs_.reconcile(data_, inbox_.for_runs()));
+  if (has_runs && data_.is_loaded() && stacks_.is_current())
+    co_await run_stage("the jobs on data", data_.reconcile(was_busy, inbox_.for_jobs()));
+  co_await run_stage("deleting requests", inbox_.delete_handled());
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
   if (!was_busy) co_await run_stage("the tasks that have ended", endings_.reconcile(data_.held_apps()));
-  if (!was_busy && stacks_.is_current())
-    co_await run_stage("the applications", deployer_.reconcile(runs, data_.held_apps(), proxies()));
+  if (!was_busy && stacks_.is_current()) {
+    std::set<std::string> held = data_.held_apps();
+    held.merge(inbox_.deferred_apps());
+    co_await run_stage("the applications", deployer_.reconcile(runs, std::move(held), proxies()));
+  }
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
@@ -221,7 +229,7 @@ AppsReport Applications::report() const {
   history_.add_to(report);
   report.features = {feature::kVerifiedUrls,  feature::kHistory,      feature::kRestart,      feature::kMaintenance,
                      feature::kRequestLogs,   feature::kVolumeCopies, feature::kHealthyOrder, feature::kImport,
-                     feature::kFolderVolumes, feature::kComposeRules};
+                     feature::kFolderVolumes, feature::kComposeRules, feature::kCancel,       feature::kEntrypoint};
   if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
   report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) {
@@ -234,6 +242,7 @@ AppsReport Applications::report() const {
   report.more_domains = stacks_.settings().https.more_domains;
   add_unreadable(report);
   if (has_records_ && stacks_.was_read()) deployer_.add_to(report);
+  if (has_records_) inbox_.add_to(report, deployer_.obstacles());
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
   report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
   for (std::string& problem : databases_.problems()) report.problems.push_back(std::move(problem));

@@ -11,6 +11,7 @@
 #include "node/apps/deploy/repository_sync.h"
 #include "node/apps/history/history_keeper.h"
 #include "node/apps/image_expiry.h"
+#include "node/apps/inbox/inbox.h"
 #include "node/apps/log_responder.h"
 #include "node/apps/node_databases.h"
 #include "node/apps/output/output_relay.h"
@@ -101,6 +102,7 @@ class Applications {
   LoginUpdater logins_;
   RunKeeper runs_;
   DataKeeper data_;
+  Inbox inbox_;
   NodeDatabases database_effects_;
   DatabaseKeeper databases_;
   EndingKeeper endings_;

@@ -68,6 +68,11 @@ std::vector<std::string> DatabaseKeeper::problems() const {
   return sentences;
 }
 
+std::string DatabaseKeeper::problem_of(const std::string& app) const {
+  if (!error_.empty()) return error_;
+  return problems_.contains(app) ? problems_.at(app) : "";
+}
+
 void DatabaseKeeper::start(Outcome work) {
   is_busy_ = true;
   tasks_.add(run_in_background(std::move(work)));

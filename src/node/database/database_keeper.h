@@ -35,6 +35,8 @@ class DatabaseKeeper {
 
   // Returns whole sentences.
   std::vector<std::string> problems() const;
+  // Returns those that concern an application's database, or an empty string.
+  std::string problem_of(const std::string& app) const;
 
  private:
   using Outcome = Task<Status<>>;

@@ -19,7 +19,8 @@ namespace terrace::simulation {
 namespace {
 
 constexpr int kCommands = 12;
-constexpr int kMaxPasses = 300;  // of one command
+constexpr int kMaxPasses = 300;   // of one command
+constexpr int kMaxRivalries = 4;  // during one command
 constexpr int kMaxAdvice = 12;
 constexpr int64_t kPassSeconds = 50;
 constexpr std::array kApps = {"shop", "staging"};
@@ -27,7 +28,9 @@ constexpr std::array kApps = {"shop", "staging"};
 }  // namespace
 
 Life::Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(LifeChaos&))
-    : Scenario(seed, trace), chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8}, policy_(policy) {
+    : Scenario(seed, trace),
+      chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8, one_of(*this, std::array{0.0, 0.05, 0.2})},
+      policy_(policy) {
   if (focus != nullptr) focus(chaos_);
   leader_.failure_rate = chaos_.fault_rate;
   for (int i = 1 + draw_below(3); i >= 0; --i) swarm_.add_worker(std::to_string(i % 2));
@@ -59,24 +62,95 @@ void Life::suffer() {
   }
 }
 
+void Life::compete() {
+  ++faults_;
+  const std::vector<PendingRequest> pending = leader_.queue().requests;
+  const int kind = draw_below(10);
+  if (kind < 4 && !pending.empty()) {
+    const PendingRequest request = one_of(*this, pending);
+    if (!leader_.cancel(request)) return;
+    note("cancel", "");
+    say("  " + request.title());
+    if (request.type == PendingRequest::kChange) removed_.erase(request.app);
+  } else if (kind < 6 && !leader_.backups["shop"].empty()) {
+    const Result<DataRequest> request = restore_request(one_of(*this, leader_.backups["shop"]), "shop", {});
+    if (request.ok()) say("a rival restores: " + send(*request));
+  } else if (kind < 8) {
+    say("a rival backs up: " + send({DataJobKind::kBackup, "shop"}));
+  } else if (kind == 8 && leader_.records.contains("shop")) {
+    say("a rival deploys");
+    DesiredApp desired;
+    desired.version = leader_.records.at("shop").target.version;
+    send("shop", desired);
+  } else if (kind == 9) {
+    remove("shop");
+  }
+}
+
+int64_t Life::sending_time() {
+  return sent_ = std::max(sent_ + 1, swarm_.now * 1000);
+}
+
+// A command keeps what it does not change.
+void Life::send(const std::string& app, DesiredApp desired) {
+  if (desired.request.empty()) desired.request = std::to_string(++ids_);
+  if (desired.version.empty()) desired.version = leader_.desired[app].version;
+  desired.job = leader_.desired[app].job;
+  desired.sent = sending_time();
+  desired.change = {desired.request, desired.is_removed ? "remove" : "deploy", "", desired.sent / 1000};
+  removed_.erase(app);
+  leader_.desired[app] = std::move(desired);
+}
+
+std::string Life::send(DataRequest request) {
+  std::string id = std::to_string(99'999'999 - ++ids_);  // against the order of time
+  request.sent = sending_time();
+  request.time = request.sent / 1000;
+  if (!request.first.version.empty()) removed_.erase(request.app);
+  leader_.requests[id] = std::move(request);
+  return id;
+}
+
+void Life::remove(const std::string& app) {
+  say("remove " + app);
+  DesiredApp desired;
+  desired.is_removed = true;
+  send(app, desired);
+  removed_.insert(app);
+}
+
+// All requests have ended.
+void Life::check_requests() {
+  for (const docker::Service& service : swarm_.docker.services) {
+    if (removed_.contains(service.app)) violated("the removal of " + service.app + " is undone");
+    if (service.labels.contains(docker::kStoppedLabel)) violated(service.full_name + " stays stopped");
+  }
+  for (const DataJob& job : leader_.book.jobs) {
+    if (!job.cancelled_by.empty() && job.has_replaced) violated("a cancelled job has replaced data");
+    if (job.error.find("no leader") != std::string::npos) violated("a request is dropped while it waits");
+  }
+}
+
 void Life::tick() {
   swarm_.now += kPassSeconds;
   for (docker::SwarmNode& node : swarm_.docker.nodes) {
     if (node.is_down() && draw() < 0.4) node.state = docker::SwarmNode::State::kReady;
   }
   if (!calm_ && draw() < chaos_.fault_rate) suffer();
+  if (!calm_ && rivalries_ < kMaxRivalries && draw() < chaos_.rival_rate) {
+    ++rivalries_;
+    compete();
+  }
   swarm_.schedule();
   if (chaos_.reports_volumes) swarm_.report_volumes();
   leader_.pass();
 }
 
 void Life::settle() {
+  rivalries_ = 0;
   for (int passes = 0; !over_; ++passes) {
     tick();
-    const auto is_settled = [&](const char* app) { return leader_.view().is_settled(app); };
-    if (leader_.requests.empty() && std::ranges::none_of(leader_.book.jobs, &DataJob::is_active) &&
-        std::ranges::all_of(kApps, is_settled))
-      return;
+    if (leader_.queue().requests.empty()) return check_requests();
     if (passes == kMaxPasses) violated("a command does not end");
   }
 }
@@ -116,10 +190,10 @@ bool Life::roll_out(const std::string& command, const std::string& app, const Ap
     for (const auto& [name, mark] : volumes) empty.insert(name);
   }
   requested_[app] = target;
-  leader_.request(app, desired);
+  send(app, desired);
   settle();
   if (faults_ == 0) check_paths(app, before, empty);
-  return note(command, leader_.records.at(app).why);
+  return note(command, leader_.records.contains(app) ? leader_.records.at(app).why : "it is removed");
 }
 
 void Life::deploy(const nlohmann::json& project) {
@@ -134,16 +208,13 @@ void Life::deploy(const nlohmann::json& project) {
 
 bool Life::run_job(const std::string& command, DataRequest request) {
   say(fmt::format("{} {} {} {}", command, request.app, request.volume, request.instance));
-  const std::string id = std::to_string(++ids_);
-  request.time = swarm_.now;
-  leader_.requests[id] = std::move(request);
+  const std::string id = send(std::move(request));
   settle();
   const auto job = std::ranges::find(leader_.book.jobs, id, &DataJob::id);
   return note(command, job == leader_.book.jobs.end() ? "its end is forgotten" : job->error);
 }
 
-void Life::restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope) {
-  const std::string command = app == backup.app ? "restore" : "restore -into";
+Result<DataRequest> Life::restore_request(const AppBackup& backup, const std::string& app, const RestoreScope& scope) {
   const bool is_deployed = leader_.view().is_deployed(app);
   const AppTarget target = is_deployed ? leader_.records.at(app).target : AppTarget{backup.version, {}};
   const app::Composition& version = leader_.versions.at(target.version);
@@ -152,13 +223,13 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
     const app::Composition& source = leader_.versions.at(backup.version);
     const auto apart =
         app::check_copy(app::storage_uses(backup.app, source), app::storage_uses(app, version), is_deployed);
-    if (!apart.ok()) return (void)note(command, apart.error().message);
+    if (!apart.ok()) return Failure{apart.error()};
     names = app::names_in_copy(backup.app, source, app, version);
   }
   const app::RestoreTarget present{app, app::users_in(version, app, target.scales),
                                    node::volume_reports(leader_.view()), names};
   const auto copies = app::match_copies(backup, present, policy_.restore_by_copy);
-  if (!copies.ok()) return (void)note(command, copies.error().message);
+  if (!copies.ok()) return Failure{copies.error()};
   DataRequest request{.kind = DataJobKind::kRestore,
                       .app = app,
                       .source = backup,
@@ -170,11 +241,18 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
     request.first.version = backup.version;
     for (const auto& [name, service] : app::read_services(version)) request.first.scales[name] = 0;
   }
+  return request;
+}
+
+void Life::restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope) {
+  const std::string command = app == backup.app ? "restore" : "restore -into";
+  const Result<DataRequest> request = restore_request(backup, app, scope);
+  if (!request.ok()) return (void)note(command, request.error().message);
   say("from the backup " + backup.id);
   const auto volumes_of = [&](const std::string& each) {
     return app::volumes_of(app::users_in(swarm_.docker.services, each));
   };
-  if (run_job(command, request) && app != backup.app && node::overlap(volumes_of(app), volumes_of(backup.app)))
+  if (run_job(command, *request) && app != backup.app && node::overlap(volumes_of(app), volumes_of(backup.app)))
     violated(app + " shares a volume with its source");
 }
 
@@ -228,6 +306,8 @@ void Life::recreate_cluster() {
   }
   for (const docker::SwarmNode& node : std::vector(swarm_.docker.nodes)) swarm_.replace_worker(node.id);
   swarm_.rebuild();
+  leader_.desired.clear();
+  leader_.requests.clear();
   leader_.records.clear();
   leader_.ledger = {};
   leader_.book = {};
@@ -295,8 +375,8 @@ void Life::take_command() {
     roll_out("rollback", "shop", {one_of(*this, leader_.versions).first, {}});
   } else if (draw() < 0.6) {
     note("remove", "");
-    leader_.remove(app);
-    tick();
+    remove(app);
+    settle();
   } else {
     recreate_cluster();
   }

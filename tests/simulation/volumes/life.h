@@ -1,4 +1,5 @@
-// The life of a generated application and its copy for staging: an operator's commands, and faults at any moment.
+// The life of a generated application and its copy for staging: an operator's commands, and at any moment faults, and a
+// rival who sends and cancels requests.
 #pragma once
 
 #include <map>
@@ -12,6 +13,7 @@ namespace terrace::simulation {
 struct LifeChaos {
   double fault_rate = 0;        // in each pass
   bool reports_volumes = true;  // the workers' agents are new
+  double rival_rate = 0;        // in each pass
 };
 
 class Life final : public Scenario {
@@ -24,7 +26,13 @@ class Life final : public Scenario {
  private:
   void tick();
   void suffer();
+  void compete();
   void settle();
+  void check_requests();
+  int64_t sending_time();
+  void send(const std::string& app, DesiredApp desired);
+  std::string send(DataRequest request);
+  void remove(const std::string& app);
   void take_command();
   bool note(const std::string& command, const std::string& error);
   // Runs one of the commands that a text names. Returns whether it names any.
@@ -36,6 +44,7 @@ class Life final : public Scenario {
   void check_paths(const std::string& app, const app::VolumeUsers& before, const std::set<std::string>& known);
   void deploy(const nlohmann::json& project);
   bool run_job(const std::string& command, DataRequest request);
+  Result<DataRequest> restore_request(const AppBackup& backup, const std::string& app, const RestoreScope& scope);
   void restore(const AppBackup& backup, const std::string& app, const RestoreScope& scope);
   void delete_copy(const std::string& instance, const std::string& volume);
   void replace_worker();
@@ -49,6 +58,9 @@ class Life final : public Scenario {
   nlohmann::json project_;
   std::map<std::string, AppTarget> requested_;  // last, by application
   std::string error_;                           // of the last command
+  std::set<std::string> removed_;               // the applications that no later request may have brought back
+  int64_t sent_ = 0;
+  int rivalries_ = 0;  // during the present command
   int ids_ = 10'000'000;
 };
 

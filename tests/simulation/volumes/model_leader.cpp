@@ -8,6 +8,7 @@
 #include "base/try.h"
 #include "compose/cron.h"
 #include "node/apps/data/ledger_changes.h"
+#include "node/apps/data/restore_deploys.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
@@ -83,20 +84,40 @@ std::string ModelLeader::warnings(const std::string& app) const {
 
 // ---- Rollouts -------------------------------------------------------------------------------------------------------
 
-void ModelLeader::request(const std::string& app, DesiredApp desired) {
+node::RequestQueue ModelLeader::queue() const {
+  return node::queue_of({desired, records, swarm_.docker, {}, book, {}, requests});
+}
+
+bool ModelLeader::cancel(const PendingRequest& request) {
+  if (!request.why_final.empty()) return false;
+  if (request.type == PendingRequest::kJob) return cancels_.insert(request.id).second;
+  const AppRecord* record = records.contains(request.app) ? &records.at(request.app) : nullptr;
+  desired[request.app] = node::without_request(desired.at(request.app), record, {}, "a rival");
+  return true;
+}
+
+void ModelLeader::note_effect(const PendingRequest& request) {
+  if (std::exchange(last_effects_[request.app], request.sent) > request.sent)
+    scenario_.violated(request.title() + " takes effect after a later request");
+}
+
+void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted) {
+  if (records.contains(app) ? records.at(app).request == wanted.request : wanted.is_removed) return;
+  // It may take the place of a deploy that has not ended, also of one that a restore needs.
+  const DataJob* job = job_of(app);
+  const bool is_for_job = job != nullptr && (job->has_replaced || !job->request.first.version.empty());
+  if (view().is_settled(app) && !is_for_job && wanted.request != wanted.job) note_effect(pending_change(app, wanted));
+  if (wanted.is_removed) {
+    records.erase(app);
+    return swarm_.remove_services(app, {});
+  }
   AppRecord record;
-  record.request = desired.request;
-  record.target = desired.target();
+  record.request = wanted.request;
+  record.target = wanted.target();
   record.good = records[app].good;
   record.since = swarm_.now;
   record.is_requested = true;
   records[app] = record;
-  desired_[app] = std::move(desired);
-}
-
-void ModelLeader::remove(const std::string& app) {
-  records.erase(app);
-  swarm_.remove_services(app, {});
 }
 
 bool ModelLeader::run(const docker::Service& service) {
@@ -139,7 +160,7 @@ void ModelLeader::submit(const std::string& app, const AppRecord& record, const 
   }
   swarm_.remove_services(app, version.document.at("services"));
   for (const docker::Service* service : view().services_of(app)) {
-    if (desired_[app].migrates && service->labels.contains(compose::kMigrationLabel)) run(*service);
+    if (desired[app].migrates && service->labels.contains(compose::kMigrationLabel)) run(*service);
   }
 }
 
@@ -164,7 +185,7 @@ void ModelLeader::roll_out(const std::string& app, AppRecord& record) {
   if (swarm_.now - record.since > kRolloutSeconds) return fail_rollout(record, "its tasks wait");
   if (record.deploy.empty()) {
     const node::PlacementRequest request =
-        node::placement_request(app, versions.at(record.target.version), desired_[app], record);
+        node::placement_request(app, versions.at(record.target.version), desired[app], record);
     const auto placed = node::place_rollout(view(), ledger, request, {});
     if (!placed.ok() && !placed.error().is_retryable) {
       record.missing_volumes = placed.error().missing_volumes;
@@ -228,24 +249,20 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
 
 ModelLeader::Progress ModelLeader::change_request(const DataJob& job) {
   const std::string& app = job.request.app;
-  const std::string id = node::run_of(job).id;
-  if (desired_[app].job == id) {
-    const AppRecord& record = records.at(app);
-    if (has_ended(record.phase) && record.phase != AppPhase::kRunning) return Failure{record.why};
-    return done_if(has_ended(record.phase));
-  }
-  DesiredApp desired;
-  desired.request = desired.job = id;
-  desired.migrates = job.step().kind == DataStep::kRedeploy;
-  const AppTarget& target = desired.migrates ? records.at(app).target : job.request.first;
-  desired.version = target.version;
-  desired.scales = desired.migrates && !job.request.first.version.empty() ? job.request.scales : target.scales;
-  request(app, desired);
-  return done_if(false);
+  const node::DeployProgress progress =
+      TRY(node::follow_deploy(view(), job, desired.contains(app) ? desired.at(app) : DesiredApp()));
+  if (progress.request) desired[app] = *progress.request;
+  return done_if(progress.is_done);
 }
 
 ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
   const std::string& app = job.request.app;
+  if (job.is_cancelling && job.step().kind != DataStep::kRecord) {
+    if (job.step().is_run() && scenario_.draw() < 0.5) (void)take_run(job);  // it may have done its work
+    return Failure{std::string("it was cancelled")};
+  }
+  const bool is_ordered = job.step().kind == DataStep::kSwap || job.step().kind == DataStep::kSave;
+  if (is_ordered && job.request.first.version.empty()) note_effect(pending_job(job.id, job.request));
   switch (job.step().kind) {
     case DataStep::kPrepare:
       return done_if(view().is_settled(app) && !is_new_);
@@ -254,6 +271,7 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
     case DataStep::kStop:
       return done_if(node::are_tasks_stopped(view(), job));
     case DataStep::kRecord:
+      if (job.backup.version.empty()) job.backup.version = desired.at(app).version;  // it is removed
       if (std::ranges::count(backups[app], job.backup) == 0) backups[app].push_back(job.backup);
       return done_if(true);
     case DataStep::kSwitch:
@@ -263,8 +281,6 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
     case DataStep::kStart:
       return done_if(TRY(node::have_started(view(), job, {})));
     case DataStep::kRemove:
-      remove(app);
-      return done_if(true);
     case DataStep::kCreate:
     case DataStep::kRedeploy:
       return change_request(job);
@@ -274,6 +290,8 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
 }
 
 void ModelLeader::take_steps() {
+  const std::set<std::string> deferred = queue().deferred_jobs;
+  for (const std::string& id : std::exchange(cancels_, {})) node::cancel_job(view(), requests, book, id, "a rival");
   for (DataJob& job : book.jobs) {
     if (!job.is_active()) continue;
     if (scenario_.traces()) scenario_.say("  " + node::progress_text(job));
@@ -285,7 +303,7 @@ void ModelLeader::take_steps() {
       node::finish_step(view(), book, job, *result);
     }
   }
-  node::begin_jobs(view(), requests, book);
+  node::begin_jobs(view(), requests, book, deferred);
   for (const DataJob& job : book.jobs) requests.erase(job.id);
   node::follow_fills(book, ledger);
   for (const docker::Service& service : swarm_.docker.services) {
@@ -300,8 +318,11 @@ void ModelLeader::pass() {
   obstacles_ = node::update_ledger(view(), &book, next);
   store(std::move(next));
   take_steps();
-  for (auto& [app, record] : records) {
-    if (job_of(app) == nullptr || !job_of(app)->holds) roll_out(app, record);
+  const std::set<std::string> deferred = queue().deferred_apps;
+  for (const auto& [app, wanted] : desired) {
+    if (deferred.contains(app) || (job_of(app) != nullptr && node::holds_app(*job_of(app), &wanted))) continue;
+    begin_request(app, wanted);
+    if (records.contains(app)) roll_out(app, records.at(app));
   }
   hold_services();
   is_new_ = false;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/apps/data/data_jobs.h"
+#include "node/apps/inbox/queue.h"
 #include "node/apps/volumes/ledger.h"
 #include "simulation/volumes/model_swarm.h"
 
@@ -24,8 +24,9 @@ class ModelLeader {
   void pass();
   // Another node leads. It knows only the bucket, and the last one may not have stored its last step.
   void hand_over();
-  void request(const std::string& app, DesiredApp desired);
-  void remove(const std::string& app);
+  node::RequestQueue queue() const;
+  // Returns whether the request can still be cancelled.
+  bool cancel(const PendingRequest& request);
   bool run(const docker::Service& service);
 
   node::DataView view() const;
@@ -33,6 +34,7 @@ class ModelLeader {
   std::string warnings(const std::string& app) const;
 
   std::map<std::string, app::Composition> versions;
+  std::map<std::string, DesiredApp> desired;
   AppRecords records;
   VolumeLedger ledger;
   DataBook book;
@@ -45,6 +47,8 @@ class ModelLeader {
   using Progress = Result<std::optional<node::StepResult>>;
 
   void store(VolumeLedger next);
+  void note_effect(const PendingRequest& request);
+  void begin_request(const std::string& app, const DesiredApp& wanted);
   void roll_out(const std::string& app, AppRecord& record);
   void fail_rollout(AppRecord& record, const std::string& why) const;
   void submit(const std::string& app, const AppRecord& record, const app::VolumeUsers& users);
@@ -62,7 +66,8 @@ class ModelLeader {
   ModelSwarm& swarm_;
   node::VolumePolicy policy_;
   app::StackSettings stacks_;
-  std::map<std::string, DesiredApp> desired_;
+  std::set<std::string> cancels_;                // the IDs of jobs
+  std::map<std::string, int64_t> last_effects_;  // when their requests were sent, by application
   node::Obstacles obstacles_;
   std::set<std::string> told_;  // the sentences about lost data
   bool is_new_ = false;

@@ -35,7 +35,7 @@ const terrace::simulation::Mutation<VolumePolicy, LifeChaos> kMutations[] = {
 };
 
 int run_lives(uint64_t count, uint64_t first) {
-  constexpr size_t kKindsOfCommands = 13;
+  constexpr size_t kKindsOfCommands = 14;
   std::map<std::string, int> successes;
   int failed = 0, faults = 0;
   for (uint64_t seed = first; seed < first + count && failed < 20; ++seed) {

@@ -142,6 +142,11 @@ std::vector<Fault> health_faults() {
          app(f).runs.emplace().push_back({"shop", "1", app(f).services[0].name, RunKind::kSchedule});
          app(f).runs->back().state = RunState::kLost;
        }},
+      {"app_blocked", 2,
+       [](F& f) {
+         f.swarm->requests = {{.app = "shop", .id = "1", .type = PendingRequest::kRun},
+                              {.app = "shop", .id = "2", .awaited = {"1"}, .waits_since = kNow_s - 300}};
+       }},
       {"app_failed", 2, [=](F& f) { app(f).state = AppState::kFailed; }},
       {"app_deploying", 0, [](F& f) { add_app(f, AppState::kDeploying, 900); }},
       {"app_deploying", 0, [](F& f) { add_app(f, AppState::kDeploying, 3600).watch = std::chrono::hours(1); }},
@@ -188,6 +193,26 @@ TEST(Health, AnApplicationThatARestoreHasStoppedIsNotReady) {
   service.running = service.desired = 0;
   service.warnings[warning_code::kStopped] = "It is stopped for a restore.";
   EXPECT_THAT(judge_health(facts).observed, testing::HasSubstr("0 of 1 application"));
+}
+
+TEST(Health, AnApplicationInACrashLoopIsNotReady) {
+  HealthFacts facts = healthy_facts();
+  facts.swarm->applications[0].services[0].warnings[warning_code::kCrashLoop] = "It keeps crashing.";
+  EXPECT_THAT(judge_health(facts).observed, testing::HasSubstr("0 of 1 application"));
+}
+
+TEST(Health, ThePresentCauseComesBeforeThatOfAnEarlierDeploy) {
+  using enum AppState;
+  for (const AppState state : {kDeploying, kFailed, kRolledBack, kDegraded}) {
+    HealthFacts facts = healthy_facts();
+    ServiceView& service = add_app(facts, state, 7200);
+    service.running = 0;
+    service.why = "its node is down";
+    facts.swarm->applications.back().failed = "v2";
+    facts.swarm->applications.back().why = "a migration failed";
+    EXPECT_THAT(judge_health(facts).problems.at(0).cause, testing::ContainsRegex("node is down.*migration failed"))
+        << to_string(state);
+  }
 }
 
 TEST(Health, EachFaultIsTheFirstProblem) {

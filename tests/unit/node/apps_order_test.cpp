@@ -3,8 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include "app/compat/compose.h"
 #include "app/versions/migrations.h"
+#include "app/versions/package.h"
 #include "base/json_fields.h"
+#include "node/apps/deploy/additions.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/runs/start_order.h"
 
@@ -259,6 +262,33 @@ TEST(AppsOrder, AMigrationGetsItsRetriesAndNoMore) {
   }
   EXPECT_EQ(runs.tasks.size(), 4U);
   EXPECT_EQ(next_step(view).next.phase, AppPhase::kRollingBack);
+}
+
+TEST(AppsOrder, ServicesThatARestoreHasStoppedStartInTheirOrder) {
+  const char* text = R"(services:
+  db: {image: a}
+  migrate: {image: a, depends_on: [db]}
+  web: {image: a, depends_on: {migrate: {condition: service_completed_successfully}}}
+  off: {image: a}
+)";
+  const FileReader read = [&](const std::string& path) {
+    return path == "compose.yaml" ? std::optional<std::string>(text) : std::nullopt;
+  };
+  const Composition composition =
+      read_composition("shop", package_application("shop", read, {}).value().files, {}).value();
+  AppRecord record;
+  record.stage = AppStage::kDependencies;
+  record.good.version = "v1";
+  record.target.scales = {{"off", 0}};
+  std::vector<ServiceView> stopped;
+  for (const auto& [name, service] : read_services(composition)) {
+    stopped.emplace_back().name = name;
+    stopped.back().phase = service.is_idle() ? ServicePhase::kIdle : ServicePhase::kRunning;
+  }
+  const RolloutPlan plan = plan_rollout(composition, {}, {}, record, stopped);
+  EXPECT_EQ(plan.changing, (std::set<std::string>{"db", "web"}));
+  EXPECT_EQ(plan_waits(with_dependencies(composition), plan),
+            (Waits{{"migrate", {.healthy = {"db"}}}, {"web", {.completed = {"migrate"}}}}));
 }
 
 }  // namespace terrace::node::order_test

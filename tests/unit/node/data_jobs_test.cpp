@@ -15,6 +15,7 @@
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/data_runs.h"
 #include "node/apps/data/ledger_changes.h"
+#include "node/apps/data/restore_deploys.h"
 #include "node/database/postgres.h"
 #include "node/runtime/image_sources.h"
 
@@ -330,6 +331,89 @@ TEST(DataJobs, ARestoreDoesNotWaitForTheWeeklyTrial) {
   EXPECT_EQ(world.book.jobs.back().step().kind, kCloseTrial);
   EXPECT_EQ(world.finish(0).state, DataJobState::kSucceeded);
   EXPECT_THAT(world.risks(), ElementsAre(data_code::kUntried));
+}
+
+TEST(DataJobs, ACancelAtAnyStepLeavesTheDataOrIsRefused) {
+  using enum DataJobKind;
+  for (const DataJobKind kind : {kBackup, kRestore, kMove, DataJobKind::kCheck}) {
+    std::set<bool> outcomes;
+    for (size_t steps = 0; steps < 20; ++steps) {
+      SCOPED_TRACE(to_string(kind) + " " + std::to_string(steps));
+      DataWorld world(1);
+      DataRequest request{kind, "shop"};
+      const AppBackup source = world.run({kBackup, "shop"}, 0).backup;
+      if (kind == kRestore) request.source = source;
+      if (kind == kMove) request.instance = "i-a";
+      request.time = ++world.now;
+      world.database = world.volume["i-a"] = ++world.written;
+      begin_jobs(world.view(), {{"job", request}}, world.book);
+      DataJob& job = world.book.jobs.back();
+      while (job.is_active() && job.next < steps) finish_step(world.view(), world.book, job, world.take(job));
+      const bool is_in_time = job.is_active() && why_final(job).empty();
+      outcomes.insert(is_in_time);
+      cancel_job(world.view(), {}, world.book, "job", "ada");
+      const DataJob ended = world.finish(0);
+      EXPECT_EQ(ended.state, is_in_time ? DataJobState::kFailed : DataJobState::kSucceeded);
+      EXPECT_EQ(ended.cancelled_by, is_in_time ? "ada" : "");
+      EXPECT_FALSE(world.has_scratch);
+      EXPECT_THAT(world.problems(), IsEmpty());
+      if (!is_in_time) continue;
+      EXPECT_EQ(world.home(), "i-a");
+      EXPECT_EQ(std::pair(world.volume["i-a"], world.database), std::pair(world.written, world.written));
+    }
+    EXPECT_EQ(outcomes.size(), 2);
+  }
+}
+
+TEST(DataJobs, RequestsBeginInTheirOrderHoweverLongTheyWait) {
+  DataWorld world(1);
+  DataRequests requests;
+  for (const char* id : {"c", "a", "d", "b"}) {
+    requests[id] = {DataJobKind::kBackup, "shop", world.now};
+    requests[id].sent = (world.now * 1000) + std::ssize(requests);
+  }
+  std::string order;
+  while (!requests.empty()) {
+    begin_jobs(world.view(), requests, world.book);
+    world.now += 2 * kHour;
+    const DataJob job = world.finish(0);
+    EXPECT_EQ(job.error, "");
+    ASSERT_EQ(requests.erase(job.id), 1);
+    order += job.id;
+  }
+  EXPECT_EQ(order, "cadb");
+  begin_jobs(world.view(), {{"unseen", {DataJobKind::kBackup, "shop", world.now - kHour}}}, world.book);
+  EXPECT_EQ(std::ranges::find(world.book.jobs, "unseen", &DataJob::id)->state, DataJobState::kFailed);
+}
+
+TEST(DataJobs, ARestoreFailsAtOnceIfItsVolumeIsLostBeforeTheTasksRun) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.run_until(kRedeploy,
+                  {{"job", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
+  const DataJob& job = world.book.jobs.back();
+  const DesiredApp desired = follow_deploy(world.view(), job, {}).value().request.value();
+  world.records["shop"].request = desired.request;
+  world.records["shop"].phase = AppPhase::kDeploying;
+  EXPECT_FALSE(follow_deploy(world.view(), job, desired).value().is_done);
+  world.ledger.copies.front().state = CopyState::kLost;
+  EXPECT_THAT(follow_deploy(world.view(), job, desired).error().message,
+              testing::HasSubstr("terrace apps restore shop -lost"));
+}
+
+TEST(DataJobs, TheUndoOfARepeatedRestoreIsThatOfTheFirst) {
+  DataWorld world(1);
+  const AppBackup one = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  const AppBackup other = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  std::vector<std::string> taken, undos;
+  for (const AppBackup& source : {one, one, one, other, one}) {
+    world.now += 3 * kHour;
+    taken.push_back(world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 0).backup.id);
+    AppsReport report;
+    add_data_report(report, world.view(), world.book);
+    undos.push_back(report.data.value().jobs.back().first_backup);
+  }
+  EXPECT_THAT(undos, ElementsAre("", taken[0], taken[0], "", ""));
 }
 
 TEST(DataJobs, APauseNearItsLimitAndANewKeyAreRisks) {

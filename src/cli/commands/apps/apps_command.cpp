@@ -12,6 +12,7 @@
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/apps/request_wait.h"
+#include "cluster/pending_requests.h"
 #include "records/runs.h"
 
 namespace terrace::cli {
@@ -32,10 +33,11 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
                       each.who, age_text(each.since, whole_seconds(context.clock.wall()))});
     context.print(table_text(rows, context.terminal.color()));
   }
+  if (!json) print_requests(context, report, "");
   TRY(apps.require_recent(report));
   if (json) return {};
-  TRY(cluster::warn_of_waiting_requests(apps, report, ""));
-  if (report.applications.empty())
+  TRY(warn_of_unreported_requests(apps, report, ""));
+  if (report.applications.empty() && report.requests.empty())
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
   std::vector<std::string> problems = report.problems;
@@ -52,7 +54,8 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
 }
 
 int list_apps(Context& context, const Arguments& arguments) {
-  Flags flags("apps [list] [options]", "Lists the cluster's applications, and the nodes that are down.");
+  Flags flags("apps [list] [options]",
+              "Lists the cluster's applications, the requests that wait or run, and the nodes that are down.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -113,9 +116,10 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
 }
 
 int status(Context& context, const Arguments& arguments) {
-  Flags flags("apps status [options] NAME",
-              "Shows an application: its services, its failed tasks with Docker's errors, its last runs, and its "
-              "versions. After a failure, it also shows the last lines of the task.");
+  Flags flags(
+      "apps status [options] NAME",
+      "Shows an application: its services, its failed tasks with Docker's errors, its last runs, its "
+      "versions, and the requests that wait or run. After a failure, it also shows the last lines of the task.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print it as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -128,11 +132,15 @@ int status(Context& context, const Arguments& arguments) {
       document["versions"].push_back({{"version", each.name}, {"stored", each.time}});
       if (each.has_run) document["versions"].back()["has_run"] = *each.has_run;
     }
+    for (const PendingRequest& each : report.requests) {
+      if (each.app == app.name) document["requests"].push_back(json_of(each));
+    }
     command.json ? context.print_json(document) : print_status(context, app, versions);
+    if (!command.json) print_requests(context, report, app.name);
     TRY(apps.require_recent(report));
     if (command.json) return {};
     cluster::report_last_failure(apps, app);
-    return cluster::warn_of_waiting_requests(apps, report, app.name);
+    return warn_of_unreported_requests(apps, report, app.name);
   });
 }
 
@@ -148,6 +156,7 @@ constexpr Command kAppsSubcommands[] = {
     {"restart", "Replace the tasks of an application", apps_restart_command},
     {"maintenance", "Answer public requests with a maintenance page", apps_maintenance_command},
     {"remove", "Remove an application", apps_remove_command},
+    {"cancel", "Cancel a request that waits or runs", apps_cancel_command},
     {"logs", "Show the logs of an application", apps_logs_command},
     {"run", "Run a one-off task of a service", apps_run_command},
     {"exec", "Open a shell in a running task", apps_exec_command},
@@ -205,18 +214,22 @@ Result<int> AppsCommand::await(Apps& apps, const cluster::AppRequest& request) c
   return context_.exit_code(cluster::report_outcome(apps, request, **ended, !json));
 }
 
-int AppsCommand::await_job(Apps& apps, const std::string& id, const cluster::JobWatcher& conclude,
+int AppsCommand::await_job(Apps& apps, const cluster::JobName& name, const cluster::JobWatcher& conclude,
                            const cluster::JobWatcher& watch) const {
   if (detach) {
-    if (json) context_.print_json({{"id", id}});
-    apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\".");
+    if (json) context_.print_json({{"id", name.id}});
+    apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\". " +
+                      cluster::cancel_advice(name.app, name.id));
     return 0;
   }
   const Signals signals(context_);
-  const Result<DataJobReport> job = cluster::await_data_job(apps, id, timeout, watch);
+  const Result<DataJobReport> job = cluster::await_data_job(apps, name, timeout, watch);
   if (!job.ok()) return end_wait(job.error());
   if (json) context_.print(json_text(json_of(*job), 2) + "\n");
   for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
+  if (!job->cancelled_by.empty())
+    return context_.fail("The request was cancelled by " + job->cancelled_by,
+                         fmt::format("The data of {} is as it was.", job->app));
   const Status<> concluded = conclude(*job);
   return concluded.ok() ? 0 : end_wait(concluded.error());
 }

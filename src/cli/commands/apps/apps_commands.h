@@ -40,7 +40,7 @@ class AppsCommand {
   // it, and 2 if it is still running in the cluster.
   Result<int> await(Apps& apps, const cluster::AppRequest& request) const;
   // Waits for a job on data, and calls `conclude` with its end. Returns such an exit code.
-  int await_job(Apps& apps, const std::string& id, const cluster::JobWatcher& conclude,
+  int await_job(Apps& apps, const cluster::JobName& name, const cluster::JobWatcher& conclude,
                 const cluster::JobWatcher& watch = {}) const;
   // Prints the error of a wait, and returns such an exit code.
   int end_wait(const Error& error) const;
@@ -74,6 +74,11 @@ Result<std::string> one_node(const std::vector<std::string>& given);
 // Returns a sentence with the command that undoes a restore, after a space. May be empty.
 std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets);
 
+// These two are for one application, or for all if `app` is empty.
+void print_requests(Context& context, const AppsReport& report, const std::string& app);
+Status<> warn_of_unreported_requests(const Apps& apps, const AppsReport& report, const std::string& app);
+
+int apps_cancel_command(Context& context, const Arguments& arguments);
 int apps_check_command(Context& context, const Arguments& arguments);
 int apps_deploy_command(Context& context, const Arguments& arguments);
 int apps_rollback_command(Context& context, const Arguments& arguments);

@@ -121,7 +121,9 @@ Status<> print_volumes(Context& context, const Apps& apps, bool json) {
   rows = {{"JOB", "APPLICATION", "STATE"}};
   for (const DataJobReport& job : report.data.value().jobs) {
     document["jobs"].push_back(json_of(job));
-    const std::string end = job.state == DataJobState::kSucceeded ? "done" : "failed: " + job.error;
+    const std::string end = job.state == DataJobState::kSucceeded ? "done"
+                            : !job.cancelled_by.empty()           ? "cancelled by " + job.cancelled_by
+                                                                  : "failed: " + job.error;
     rows.push_back({to_string(job.kind), job.app, job.state == DataJobState::kActive ? job.doing : end});
   }
   if (rows.size() > 1) text += "\n" + table_text(rows, context.terminal.color());
@@ -132,7 +134,8 @@ Status<> print_volumes(Context& context, const Apps& apps, bool json) {
 int list_volumes_command(Context& context, const Arguments& arguments) {
   Flags flags("apps volumes [list] [options]",
               "Lists each copy of a local volume or writable bind mount with its node, size and last backup, also for "
-              "removed applications. Then lists the backups, restores and moves of the last two hours.");
+              "removed applications. Then lists the backups, restores and moves of the last two hours, and the day's "
+              "restores.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -156,7 +159,7 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
   const std::string& volume = command.rest[0];
   return command.run(true, [&](Apps& apps) -> Result<int> {
     const std::string node = TRY(one_node(nodes));
-    const std::string id = TRY(cluster::request_deletion(apps, volume, node, consent));
+    const cluster::JobName id = TRY(cluster::request_deletion(apps, volume, node, consent));
     return command.await_job(apps, id, [&](const DataJobReport& job) -> Status<> {
       if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to delete " + volume, job.error);
       apps.reporter.say(volume + (node.empty() ? "" : " on " + node) + " is deleted.");
@@ -193,7 +196,7 @@ int move_volume_command(Context& context, const Arguments& arguments) {
   return command.run(true, [&](Apps& apps) -> Result<int> {
     const std::string node = TRY(one_node(nodes));
     const std::string target = TRY(one_node({command.rest[1]}));
-    const std::string id = TRY(cluster::request_move(apps, volume, node, target));
+    const cluster::JobName id = TRY(cluster::request_move(apps, volume, node, target));
     return command.await_job(apps, id, [&](const DataJobReport& job) -> Status<> {
       if (job.state == DataJobState::kFailed) return fail_with(Error::kOther, "Failed to move " + volume, job.error);
       apps.reporter.say(fmt::format("{} is on {}.", volume, target));
@@ -212,9 +215,13 @@ constexpr Command kVolumeCommands[] = {
 }  // namespace
 
 std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
-  if (job.backup.empty() || !scope) return "";
-  return fmt::format(" To get the earlier data back, run \"terrace apps restore {} {}{}{}\".", job.app, job.backup,
-                     app::scope_options(*scope), takes_secrets ? " -secrets" : "");
+  const std::string& backup = job.first_backup.empty() ? job.backup : job.first_backup;
+  if (backup.empty() || !scope) return "";
+  const std::string command = fmt::format("terrace apps restore {} {}{}{}", job.app, backup, app::scope_options(*scope),
+                                          takes_secrets ? " -secrets" : "");
+  if (job.first_backup.empty()) return fmt::format(" To get the earlier data back, run \"{}\".", command);
+  return fmt::format(" To get back the data from before the first such restore, run \"{}\".{}", command,
+                     job.backup.empty() ? "" : " What was written since then is in the backup " + job.backup + ".");
 }
 
 // An unset variable in a script must not stand for all nodes.
@@ -248,7 +255,7 @@ int apps_backup_command(Context& context, const Arguments& arguments) {
     if (checks && !command.detach) root = TRY(cluster::root_key_for_check(apps, own_certs(context)));
     const std::string id = TRY(cluster::request_backup(apps, app, checks ? DataJobKind::kCheck : DataJobKind::kBackup));
     apps.reporter.say((checks ? "Checking the backups of " : "Backing up ") + app);
-    return command.await_job(apps, id, [&](const DataJobReport& job) {
+    return command.await_job(apps, {app, id}, [&](const DataJobReport& job) {
       return checks ? conclude_check(apps, job, root) : conclude_backup(apps, job);
     });
   });
@@ -324,7 +331,7 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
       return conclude_restore(apps, job, undo_advice(job, restore.undo, options.takes_secrets));
     };
     bool is_starting = false;
-    const int code = command.await_job(apps, restore.job, conclude, [&](const DataJobReport& job) {
+    const int code = command.await_job(apps, {options.target(), restore.job}, conclude, [&](const DataJobReport& job) {
       if (const std::string undo = undo_advice(job, restore.undo, options.takes_secrets);
           job.is_starting && !std::exchange(is_starting, true))
         apps.reporter.say("  The data is in place." + undo);

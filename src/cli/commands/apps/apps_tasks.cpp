@@ -11,9 +11,40 @@
 #include "cli/run/cluster/nodes.h"
 #include "cli/run/task_output.h"
 #include "cluster/apps/run.h"
+#include "cluster/pending_requests.h"
 #include "compose/secret_references.h"
+#include "compose/syntax.h"
 
 namespace terrace::cli {
+
+namespace {
+
+// `rest` are the application, the service and the command.
+Result<RunRequest> run_request(const Arguments& rest, const std::optional<std::string>& entrypoint) {
+  constexpr size_t kMaxCommandBytes = 64U << 10U;
+  RunRequest request{rest[1], {rest.begin() + 2, rest.end()}};
+  const std::string line = entrypoint.value_or("") + joined(request.command, " ");
+  if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
+    return cluster::refuse("Invalid command",
+                           fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
+  if (entrypoint) {
+    const std::optional<compose::CommandLine> parsed = compose::parse_command_line(*entrypoint);
+    if (!parsed || parsed->is_cut)
+      return cluster::refuse("Invalid value for -entrypoint",
+                             "No shell runs it. Close its quotes, and put ; & | < > and parentheses in quotes.");
+    // A swarm can't clear an image's entrypoint, but can replace it.
+    request.entrypoint = parsed->words.empty() ? std::exchange(request.command, {}) : parsed->words;
+    if (request.entrypoint.empty())
+      return cluster::refuse("An empty -entrypoint needs a command", "Add the command after --.");
+  }
+  if (std::ranges::any_of(request.command, compose::is_reference) ||
+      std::ranges::any_of(request.entrypoint, compose::is_reference))
+    return cluster::refuse("A command can't have a secret:// reference",
+                           "Only a service's variables are filled in. Let the command read one, or /run/secrets/KEY.");
+  return request;
+}
+
+}  // namespace
 
 int apps_logs_command(Context& context, const Arguments& arguments) {
   constexpr size_t kMaxPatternBytes = 1000;
@@ -57,32 +88,32 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
 }
 
 int apps_run_command(Context& context, const Arguments& arguments) {
-  constexpr size_t kMaxCommandBytes = 64U << 10U;
+  std::optional<std::string> entrypoint;
   Flags flags("apps run [options] NAME SERVICE [-- COMMAND...]",
               "Runs a one-off task of a service, with its image, variables, secrets, volumes and networks, and without "
               "its ports. Passes on standard output and standard error byte for byte, up to 1 GB. Exits with the "
               "task's exit code, or with 1 if that is 0 and output may be missing. The task has no input. Ctrl-C stops "
-              "waiting, but the task keeps running.");
+              "waiting, but the task keeps running until \"terrace apps cancel\".");
   AppsCommand command(context, flags);
   flags.boolean("detach", &command.detach, "Don't wait for the result.");
+  flags
+      .call(
+          "entrypoint", [&](std::string value) { entrypoint = std::move(value); }, "COMMAND",
+          "Run this instead of the entrypoint and the command of the service. If it is empty, only COMMAND runs.")
+      .may_be_empty();
   flags.boolean("json", &command.json, "Print the result as JSON, instead of the output.");
   if (auto code = command.parse(arguments)) return *code;
-  if (std::ranges::any_of(command.rest, compose::is_reference))
-    return context.fail("A command can't have a secret:// reference",
-                        "Only a service's variables are filled in. Let the command read one, or /run/secrets/KEY.");
-  const Arguments words(command.rest.begin() + 2, command.rest.end());
-  const std::string line = joined(words, " ");
-  if (line.size() > kMaxCommandBytes || to_utf8(line) != line)
-    return context.fail("Invalid command", fmt::format("It must be UTF-8 text of up to {} bytes.", kMaxCommandBytes));
+  const Result<RunRequest> request = run_request(command.rest, entrypoint);
+  if (!context.check(request)) return 1;
   context.terminal.set_for_result(true);
   return command.run(true, [&](Apps& apps) -> Result<int> {
     cluster::LogSources found;
     cluster::LogSources* sources = command.detach || command.json ? nullptr : &found;
-    const Run requested = TRY(cluster::request_run(apps, command.rest[0], command.rest[1], words, sources));
+    const Run requested = TRY(cluster::request_run(apps, command.rest[0], *request, sources));
     if (command.detach) {
       if (command.json) context.print_json({{"id", requested.id}, {"name", requested.app}});
-      apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\".",
-                                    requested.id, requested.app));
+      apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\". {}",
+                                    requested.id, requested.app, cluster::cancel_advice(requested.app, requested.id)));
       return 0;
     }
     const Signals signals(context);

@@ -27,7 +27,7 @@ int run_import(Context& context, const AppsCommand& command, const cluster::Impo
     Apps apps = TRY(Apps::open(directory, command.cluster_name, true));
     const Result<std::string> id = cluster::request_import(directory, apps, options);
     if (!id.ok()) return request_exit_code(context, Failure{id.error()});
-    return command.await_job(apps, *id,
+    return command.await_job(apps, {options.app, *id},
                              [&](const DataJobReport& job) { return conclude_import(apps, job, options.path); });
   });
 }
@@ -39,7 +39,7 @@ int run_export(Context& context, const AppsCommand& command, const cluster::Impo
         TRY(cluster::prepare_export(directory, apps, options.app, options.volume, options.node, options.path));
     apps.reporter.say("Backing up " + options.app);
     const std::string id = TRY(cluster::request_backup(apps, options.app, DataJobKind::kBackup));
-    const Result<DataJobReport> job = cluster::await_data_job(apps, id, command.timeout, {});
+    const Result<DataJobReport> job = cluster::await_data_job(apps, {options.app, id}, command.timeout, {});
     if (!job.ok())
       return fail_with(Error::kOther, job.error().message, "Nothing was copied. Run the same command again.");
     TRY(cluster::finish_export(apps, wanted, *job));

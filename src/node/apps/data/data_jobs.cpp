@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <span>
+#include <utility>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -16,6 +18,7 @@
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/step_text.h"
 #include "node/apps/volumes/holds.h"
+#include "records/pending.h"
 
 namespace terrace::node {
 
@@ -23,9 +26,10 @@ namespace {
 
 using Kind = DataStep::Kind;
 
-constexpr int64_t kRequestLifeSeconds = 3600;
-constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;  // so that no request is taken twice
-constexpr int64_t kNodeWaitSeconds = 300;                     // enough for a reboot, or for a new instance
+constexpr int64_t kRequestLifeSeconds = 3600;                      // until a leader has accepted it
+constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;       // so that no request is taken twice
+constexpr int64_t kRestoreKeptSeconds = 24 * kRequestLifeSeconds;  // so that its repetition is recognized
+constexpr int64_t kNodeWaitSeconds = 300;                          // enough for a reboot, or for a new instance
 constexpr int64_t kRepeatDelaySeconds = 15;
 constexpr uint64_t kMaxAttempts = 3;
 constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
@@ -43,10 +47,6 @@ bool is_move(const DataJob& job) {
 
 bool is_deletion(const DataRequest& request) {
   return request.kind == DataJobKind::kDelete || request.kind == DataJobKind::kErase;
-}
-
-bool concerns(const DataRequest& request, const std::string& app) {
-  return request.app == app || (request.source && request.source->app == app);
 }
 
 bool is_busy(const DataBook& book, const std::string& app) {
@@ -85,9 +85,15 @@ void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.stopped.clear();
   job.steps.clear();
   job.since = view.now;
-  note_restore(view, book, job);
+  const bool is_cancelled = !job.cancelled_by.empty();
+  if (!is_cancelled) note_restore(view, book, job);
   const auto state = book.apps.find(job.request.app);
-  if (state == book.apps.end()) return;
+  if (state == book.apps.end() || (is_cancelled && !job.is_automatic)) return;
+  // A failed check would say that the backups are damaged.
+  if (is_cancelled && job.request.kind == DataJobKind::kCheck) {
+    state->second.check.time = view.now;
+    return;
+  }
   if (job.request.kind == DataJobKind::kBackup) state->second.is_partial = job.is_recorded && job.backup.is_partial();
   const std::map<DataJobKind, DataOutcome*> outcomes = {{DataJobKind::kBackup, &state->second.backup},
                                                         {DataJobKind::kCheck, &state->second.check},
@@ -118,13 +124,17 @@ void go_on(const DataView& view, DataBook& book, DataJob& job) {
   }
 }
 
+bool is_late(const DataView& view, const DataBook& book, const std::string& id, const DataRequest& request) {
+  return !book.waiting.contains(id) && view.now - request.time >= kRequestLifeSeconds;
+}
+
 void add_job(const DataView& view, DataBook& book, const std::string& id, const DataRequest& request,
              bool is_automatic) {
   DataJob& job = book.jobs.emplace_back(DataJob{id, request, is_automatic});
   job.since = view.now;
   job.from = request.instance;
   job.steps = {{is_deletion(request) ? Kind::kHold : Kind::kPrepare}};
-  if (view.now - request.time >= kRequestLifeSeconds) add_error(job, "it was requested more than an hour ago");
+  if (is_late(view, book, id, request)) add_error(job, "the swarm had no leader for an hour after it was requested");
   if (request.kind == DataJobKind::kOther) add_error(job, "the agent of the swarm's leader is too old for it");
   if (!is_deletion(request) && !view.stacks.backups) add_error(job, "the cluster has no backups");
   if (!job.error.empty()) end_job(view, book, job);
@@ -280,6 +290,8 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
   }
   DataSteps steps;
   if (step.kind == Kind::kOpenTrial || step.kind == Kind::kTrial) steps.push_back({Kind::kCloseTrial});
+  if (job.is_cancelling && (step.kind == Kind::kDump || step.kind == Kind::kSaveDump))
+    steps.push_back({Kind::kDiscard, step.instance});
   // The ledger has the other nodes' copies already, so they must get their files.
   for (size_t i = job.next + 1; i < job.steps.size() && step.kind == Kind::kSwap; ++i) {
     if (job.steps[i].kind == Kind::kSwap) steps.push_back(job.steps[i]);
@@ -291,6 +303,18 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
       steps.push_back({Kind::kDiscard, done.instance, done.volumes});
   }
   return steps;
+}
+
+// Replaces the rest of the job by its cleanup.
+void give_up(const DataView& view, DataBook& book, DataJob& job) {
+  const Kind kind = job.step().kind;
+  const DataSteps cleanup = steps_after_failure(view, job);
+  if (std::exchange(job.is_cancelling, false)) add_error(job, "it was cancelled by " + job.cancelled_by);
+  job.steps.resize(job.next + 1);
+  job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
+  if (kind != Kind::kSwap) job.stopped.clear();
+  job.holds = kind == Kind::kStart || kind == Kind::kSwap;
+  go_on(view, book, job);
 }
 
 // Returns whether the job plans its steps again in the next pass. A move does not: its command provides the node.
@@ -344,11 +368,11 @@ Status<> check_overwritten(const DataView& view, const DataJob& job) {
 
 // A restore waits neither for a weekly trial, nor for the tasks of the restore that it replaces.
 void make_way(const DataView& view, DataBook& book, const DataRequest& request) {
-  if (request.kind != DataJobKind::kRestore || view.now - request.time >= kRequestLifeSeconds) return;
+  if (request.kind != DataJobKind::kRestore) return;
   for (DataJob& job : book.jobs) {
     if (!job.is_active()) continue;
     const Kind kind = job.step().kind;
-    const bool is_trial = job.is_automatic && (kind == Kind::kFetchDump || kind == Kind::kTrial);
+    const bool is_trial = job.is_automatic && !job.is_cancelling && (kind == Kind::kFetchDump || kind == Kind::kTrial);
     if (is_trial && concerns(request, job.request.app))
       fail_step(view, book, job, "a restore was requested", StepEffect::kNotBegun);
     if (kind == Kind::kRedeploy && job.request.app == request.app)
@@ -356,19 +380,43 @@ void make_way(const DataView& view, DataBook& book, const DataRequest& request) 
   }
 }
 
+void begin_requested_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
+                          const std::set<std::string>& deferred) {
+  std::set<std::pair<int64_t, std::string>> order;
+  for (const auto& [id, request] : requests) {
+    if (std::ranges::count(book.jobs, id, &DataJob::id) == 0) order.emplace(pending_job(id, request).sent, id);
+  }
+  std::set<std::string> waiting, queued_apps;
+  for (const auto& [sent, id] : order) {
+    const DataRequest& request = requests.at(id);
+    const std::set<std::string> apps = {request.app, request.source ? request.source->app : request.app};
+    const auto is_taken = [&](const std::string& app) { return queued_apps.contains(app) || is_busy(book, app); };
+    const bool is_valid = !is_late(view, book, id, request);
+    if (is_valid) make_way(view, book, request);
+    if (is_valid && (deferred.contains(id) || std::ranges::any_of(apps, is_taken))) {
+      waiting.insert(id);
+      queued_apps.insert(apps.begin(), apps.end());
+    } else {
+      add_job(view, book, id, request, false);
+    }
+  }
+  book.waiting = std::move(waiting);
+}
+
 }  // namespace
 
-void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book) {
-  std::erase_if(book.jobs,
-                [&](const DataJob& job) { return !job.is_active() && view.now - job.since >= kJobKeptSeconds; });
+bool concerns(const DataRequest& request, const std::string& app) {
+  return request.app == app || (request.source && request.source->app == app);
+}
+
+void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
+                const std::set<std::string>& deferred) {
+  std::erase_if(book.jobs, [&](const DataJob& job) {
+    return !job.is_active() && view.now - job.since >= (job.has_replaced ? kRestoreKeptSeconds : kJobKeptSeconds);
+  });
   follow_schedules(view, book);
   forget_obsolete_copies(view, book);
-  for (const auto& [id, request] : requests) {
-    if (std::ranges::count(book.jobs, id, &DataJob::id) > 0) continue;
-    make_way(view, book, request);
-    const bool must_wait = is_busy(book, request.app) || (request.source && is_busy(book, request.source->app));
-    if (!must_wait) add_job(view, book, id, request, false);
-  }
+  begin_requested_jobs(view, requests, book, deferred);
   begin_cleanups(view, book);
   // restic takes a good part of a small node.
   const size_t limit = 1 + view.docker.nodes.size() / kNodesPerAutomaticJob;
@@ -379,8 +427,42 @@ void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& 
   }
 }
 
+std::string why_final(const DataJob& job) {
+  const Kind kind = job.step().kind;
+  const auto taken = std::span(job.steps).first(job.next + 1);
+  const bool has_switched = std::ranges::count(taken, Kind::kSwitch, &DataStep::kind) > 0;
+  const std::string undo = job.is_recorded ? " The earlier data is in the backup " + job.backup.id + "." : "";
+  if (kind == Kind::kDiscard || kind == Kind::kRemove || kind == Kind::kCloseTrial)
+    return "It only cleans up, and then ends.";
+  if (kind == Kind::kRedeploy)
+    return "The data is in place, and the tasks are starting. A deploy or a restore may follow now." + undo;
+  if (is_move(job) && has_switched)
+    return "The volumes have moved. It starts the tasks on their new node, and moves them back if that fails.";
+  if (job.has_replaced || has_switched)
+    return "It has begun to replace the data. It puts the rest in place, and then starts the tasks." + undo;
+  if (is_deletion(job.request) && (kind == Kind::kErase || kind == Kind::kRelease))
+    return "It has begun to delete the files, and deletes the rest.";
+  if (job.request.kind == DataJobKind::kBackup && kind == Kind::kRecord) return "It has saved all data, and ends now.";
+  return kind == Kind::kOther ? "A later version of the agent has begun it." : "";
+}
+
+void cancel_job(const DataView& view, const DataRequests& requests, DataBook& book, const std::string& id,
+                const std::string& who) {
+  const auto job = std::ranges::find(book.jobs, id, &DataJob::id);
+  if (job == book.jobs.end() && requests.contains(id)) {
+    DataJob& withdrawn = book.jobs.emplace_back(DataJob{id, requests.at(id)});
+    withdrawn.cancelled_by = who;
+    add_error(withdrawn, "it was cancelled by " + who);
+    end_job(view, book, withdrawn);
+  } else if (job != book.jobs.end() && job->is_active() && job->cancelled_by.empty() && why_final(*job).empty()) {
+    job->cancelled_by = who;
+    job->is_cancelling = true;
+  }
+}
+
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
   note_result(view, book, job, result);
+  if (job.is_cancelling) return give_up(view, book, job);
   BackupState& state = book.apps[job.request.app];
   Result<DataSteps> more = DataSteps();
   if (job.step().kind == Kind::kPrepare) more = steps_after_preparing(view, state, job);
@@ -396,6 +478,7 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
 }
 
 void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, StepEffect effect) {
+  if (job.is_cancelling) return give_up(view, book, job);
   const bool is_lost = effect == StepEffect::kUnknown;
   const Kind kind = job.step().kind;
   if (kind == Kind::kDiscard || kind == Kind::kRemove) return go_on(view, book, job);
@@ -415,12 +498,7 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (kind == Kind::kTrial && !job.error.empty())
     add_error(job, "a restore would fail, too. Fix the cause in the database, take a backup, and check again");
   if (leaves_part_out(job)) return go_on(view, book, job);
-  const DataSteps cleanup = steps_after_failure(view, job);
-  job.steps.resize(job.next + 1);
-  job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
-  if (kind != Kind::kSwap) job.stopped.clear();
-  job.holds = kind == Kind::kStart || kind == Kind::kSwap;
-  go_on(view, book, job);
+  give_up(view, book, job);
 }
 
 void note_dead_run(DataBook& book, const Run& run) {
@@ -523,6 +601,7 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
 }
 
 std::string progress_text(const DataJob& job) {
+  if (job.is_cancelling) return "Cancelling";
   if (job.obstacle.empty()) return step_text(job);
   if (job.attempt > 0) return step_text(job) + " again, because " + job.obstacle;
   return fmt::format("Waiting up to {} minutes, because {}", kNodeWaitSeconds / 60, job.obstacle);

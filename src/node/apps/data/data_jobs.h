@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "app/backups/restic.h"
@@ -30,10 +31,24 @@ struct StepResult {
 // What a failed step has done. With kNotBegun, its failure says nothing about the data either.
 enum class StepEffect : uint8_t { kNone, kUnknown, kPartial, kNotBegun };
 
-// Begins the requested jobs, by their IDs, and those that are due. Forgets what is over.
-void begin_jobs(const DataView& view, const std::map<std::string, DataRequest>& requests, DataBook& book);
+using DataRequests = std::map<std::string, DataRequest>;  // by ID
 
-// `job` is one of the book's. It stays at its step while no node is ready for the next ones.
+// Returns whether a job needs the application's data or its backups. Two such jobs never run at once.
+bool concerns(const DataRequest& request, const std::string& app);
+
+// Begins the jobs that are due, and the requested ones in their order. The `deferred` ones wait for a deploy or a run.
+// Forgets what is over.
+void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
+                const std::set<std::string>& deferred = {});
+
+// Withdraws a request, or lets a job give up once its step has stopped, unless why_final() says otherwise.
+void cancel_job(const DataView& view, const DataRequests& requests, DataBook& book, const std::string& id,
+                const std::string& who);
+// Returns sentences about what happens next if an active job can't be cancelled any more.
+std::string why_final(const DataJob& job);
+
+// `job` is one of the book's. It stays at its step while no node is ready for the next ones. After either call, a job
+// that is being cancelled only cleans up.
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result);
 // `why` is a sentence without its capital and its period.
 void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why,

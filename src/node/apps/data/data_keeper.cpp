@@ -4,14 +4,13 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
-#include "app/compat/compose.h"
 #include "base/age.h"
 #include "base/try.h"
 #include "docker/labels.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_report.h"
+#include "node/apps/data/restore_deploys.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
 
@@ -47,7 +46,7 @@ std::optional<std::vector<Run>> DataKeeper::wanted_runs() const {
   if (!is_loaded()) return std::nullopt;
   std::vector<Run> runs;
   for (const DataJob& job : book_.value().jobs) {
-    if (!job.is_active() || !job.step().is_run()) continue;
+    if (!job.is_active() || !job.step().is_run() || job.is_cancelling) continue;
     const Result<bool> may = may_run(view(), job);
     if (booked_run(job) != nullptr || (may.ok() && *may)) runs.push_back(run_of(job));
   }
@@ -57,7 +56,7 @@ std::optional<std::vector<Run>> DataKeeper::wanted_runs() const {
 std::set<std::string> DataKeeper::held_apps() const {
   std::set<std::string> held;
   for (const DataJob& job : book_.value().jobs) {
-    if (job.holds) held.insert(job.request.app);
+    if (holds_app(job, parts_.desired.find(job.request.app))) held.insert(job.request.app);
   }
   if (is_loaded()) return held;
   for (const Service& service : parts_.observed.docker().services) {
@@ -93,36 +92,6 @@ void DataKeeper::add_to(AppsReport& report) const {
   std::ranges::move(index_.problems(), std::back_inserter(data.problems));
   for (const auto& [app, state] : book_.value().apps)
     std::ranges::move(backup_risks(view(), parts_.settings.cluster, app, state), std::back_inserter(data.risks));
-}
-
-Task<Status<>> DataKeeper::read_requests() {
-  static const RE2 kId("[0-9a-f]{8}");
-  const Result<std::vector<std::string>> keys = co_await parts_.store.list_keys(kDataRequest.prefix());
-  if (!keys.ok()) co_return Failure{keys.error()};
-  std::map<std::string, DataRequest> requests;
-  for (const std::string& key : *keys) {
-    const std::string id = kDataRequest.names_in(key).value_or(std::vector<std::string>(1)).front();
-    if (!RE2::FullMatch(id, kId)) continue;
-    const Result<Stored<DataRequest>> stored = co_await kDataRequest.of(id).read(parts_.store);
-    if (!stored.ok() && stored.error().code != Error::kDamaged) co_return Failure{stored.error()};
-    warnings_.check(key, stored);
-    if (!stored.ok()) continue;
-    if (const std::optional<DataRequest>& request = stored->value; request && check_app_name(request->app).ok())
-      requests[id] = *request;
-  }
-  requests_ = std::move(requests);
-  lists_requests_ = false;
-  co_return Status<>();
-}
-
-Task<Status<>> DataKeeper::delete_recorded_requests() {
-  for (const DataJob& job : book_.value().jobs) {
-    if (!requests_.contains(job.id)) continue;
-    const std::string key = kDataRequest.of(job.id).key;
-    CO_TRY(co_await parts_.store.erase(key));
-    requests_.erase(job.id);
-  }
-  co_return Status<>();
 }
 
 Task<Status<>> DataKeeper::write(DataBook next) {
@@ -163,15 +132,12 @@ Task<Status<>> DataKeeper::remove_secrets() {
   co_return Status<>();
 }
 
-Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
-  if (lists_requests_) {
-    const Status<> read = co_await read_requests();
-    warnings_.check("reading the requests for jobs on data", read);
-  }
+Task<Status<>> DataKeeper::reconcile(bool is_deploying, JobRequests requests) {
   DataBook book = book_.value();
   const bool has_data = parts_.volumes.needs_backups() || !book.jobs.empty() ||
                         std::ranges::any_of(book.apps, [](const auto& each) { return !each.second.key.empty(); });
   if (const auto& backups = parts_.stacks.settings().backups; backups && has_data) index_.refresh(backups->bucket);
+  for (const auto& [id, who] : requests.cancelled) cancel_job(view(), requests.jobs, book, id, who);
   for (DataJob& job : book.jobs) {
     if (!job.is_active()) continue;
     const Progress progress = co_await take_step(job, is_deploying);
@@ -179,13 +145,14 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
       warnings_.check("a step of " + job.request.app, progress);
     } else if (!progress.ok()) {
       const Run* run = booked_run(job);
-      if (run != nullptr && run->exit_code) note_dead_run(book, *run);
+      if (run != nullptr && (run->exit_code || (job.is_cancelling && view().is_ready(run->instance))))
+        note_dead_run(book, *run);
       fail_step(view(), book, job, progress.error().message, effect_of(progress.error(), run));
     } else if (const std::optional<StepResult>& result = *progress) {
       finish_step(view(), book, job, *result);
     }
   }
-  begin_jobs(view(), requests_, book);
+  begin_jobs(view(), requests.jobs, book, requests.deferred);
   if (book != book_.value()) {
     CO_TRY(co_await write(book));
     // At once, so that no deploy takes the node of a copy. If this fails, the next pass does it.
@@ -198,7 +165,6 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying) {
                                 [&](const DataJob& job) { return job.is_active() && run_of(job).id == each.first; });
   });
   CO_TRY(co_await stop_and_start_services());
-  CO_TRY(co_await delete_recorded_requests());
   co_return co_await remove_secrets();
 }
 

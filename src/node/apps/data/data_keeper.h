@@ -18,6 +18,13 @@
 
 namespace terrace::node {
 
+// What the operators have asked for. See begin_jobs() and cancel_job().
+struct JobRequests {
+  DataRequests jobs;
+  std::set<std::string> deferred;
+  std::map<std::string, std::string> cancelled;  // who has asked for that, by ID
+};
+
 class DataKeeper final : public DataRuns {
  public:
   struct Parts {
@@ -43,9 +50,7 @@ class DataKeeper final : public DataRuns {
   // Reads the book, unless it is cached.
   Task<Status<>> load() { return book_.load(); }
   // Takes at most one step of each job. The book, the runs, the ledger and the settings must be loaded.
-  Task<Status<>> reconcile(bool is_deploying);
-  // Makes the next pass look for requests.
-  void expect_requests() { lists_requests_ = true; }
+  Task<Status<>> reconcile(bool is_deploying, JobRequests requests);
 
   bool is_loaded() const { return book_.is_loaded(); }
   const DataBook& book() const { return book_.value(); }
@@ -62,8 +67,6 @@ class DataKeeper final : public DataRuns {
 
   DataView view() const;
   const Run* booked_run(const DataJob& job) const;
-  Task<Status<>> read_requests();
-  Task<Status<>> delete_recorded_requests();
   Task<Status<>> write(DataBook next);
   Task<Status<>> stop_and_start_services();
   Task<Status<>> remove_secrets();
@@ -71,6 +74,7 @@ class DataKeeper final : public DataRuns {
   // A step fails with kConflict if it is to be tried again, and with kInterrupted if its run is lost.
   Task<Progress> take_step(DataJob& job, bool is_deploying);
   Progress hold(DataJob& job, bool is_deploying) const;
+  bool has_stopped(const DataJob& job) const;
   Progress follow_run(const DataJob& job);
   Task<Progress> change_ledger(DataJob job);
   Task<Progress> change_request(DataJob job);
@@ -85,8 +89,6 @@ class DataKeeper final : public DataRuns {
   BackupIndex index_{parts_.loop.clock(), parts_.tasks, parts_.client};
   DataAccess access_{parts_.client, parts_.docker, parts_.settings};
   ScratchDatabases scratch_{parts_.client, parts_.processes, parts_.random, parts_.settings, parts_.docker_socket};
-  std::map<std::string, DataRequest> requests_;  // by ID
-  bool lists_requests_ = true;
   bool may_have_secrets_ = false;
   std::map<std::string, std::shared_ptr<Progress>> background_;  // by the ID of the step's run
   WarnOnce warnings_{parts_.log};

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "app/backups/restore_scope.h"
 #include "app/volumes/copies.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_jobs.h"
@@ -33,7 +34,7 @@ VolumeReport copy_report(const DataView& view, const VolumeCopy& copy) {
   return report;
 }
 
-DataJobReport job_report(const DataJob& job) {
+DataJobReport job_report(const DataJob& job, const std::vector<DataJobReport>& earlier) {
   DataJobReport report{job.id, job.request.kind, job.request.app, job.state, "", job.error, "", "", {}};
   if (job.is_recorded) report.backup = job.backup.id;
   if (job.request.source) report.source = job.request.source->id;
@@ -41,6 +42,10 @@ DataJobReport job_report(const DataJob& job) {
   report.scope = job.request.scope;
   report.warnings = job.warnings;
   report.untried = job.untried;
+  report.cancelled_by = job.cancelled_by;
+  const DataJobReport* first = first_of_same_restores(earlier, report.app, report.source, report.scope);
+  if (first != nullptr && report.kind == DataJobKind::kRestore) report.first_backup = first->backup;
+  if (!job.is_active()) report.ended = job.since;
   if (job.request.kind == DataJobKind::kMove && job.request.volume.empty()) report.instances = {job.request.instance};
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
@@ -101,7 +106,8 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
       data.backup_warnings[app] = own.back()->warnings;
   }
   for (const DataJob& job : book.jobs) {
-    if (job.is_active() || !job.is_automatic) data.jobs.push_back(job_report(job));
+    if (job.is_active() || !job.is_automatic || !job.cancelled_by.empty())
+      data.jobs.push_back(job_report(job, data.jobs));
     const auto app = std::ranges::find(report.applications, job.request.app, &AppReport::name);
     if (app != report.applications.end() && job.is_active()) explain_stopped(*app, job, data.jobs.back());
   }

@@ -3,16 +3,17 @@
 
 #include <fmt/format.h>
 
-#include "base/clock.h"
 #include "base/text.h"
 #include "base/try.h"
 #include "docker/placement.h"
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/ledger_changes.h"
+#include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/data/sealed_passwords.h"
 #include "node/apps/deploy/deployment.h"
+#include "node/apps/runs/unfinished_runs.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -135,9 +136,10 @@ DataKeeper::Progress DataKeeper::hold(DataJob& job, bool is_deploying) const {
     job.holds = !is_deploying && may_hold(view(), book_.value(), job);
     return wait_for(false, job.holds ? 0 : waited, "a deploy of the application has not ended");
   }
-  const auto is_own = [&](const Run& run) { return run.app == app && run.is_active() && run.kind != RunKind::kData; };
-  return wait_for(std::ranges::none_of(parts_.runs.book().runs, is_own) && !view().has_running_job(app), waited,
-                  "a run or a job of the application has not ended");
+  const std::vector<const Run*> runs = unfinished_runs(parts_.runs.book(), parts_.observed.docker());
+  const auto own = std::ranges::find(runs, app, &Run::app);
+  if (own != runs.end()) return wait_for(false, waited, pending_run(**own).title() + " has not ended");
+  return wait_for(!view().has_running_job(app), waited, "a service in the mode replicated-job has not ended");
 }
 
 Task<DataKeeper::Progress> DataKeeper::change_ledger(DataJob job) {
@@ -146,48 +148,30 @@ Task<DataKeeper::Progress> DataKeeper::change_ledger(DataJob job) {
   co_return done_if(true);
 }
 
-// Writes the application's request as an operator would, and waits for its end. Another request may take its place.
 Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
   const std::string& app = job.request.app;
-  const DataStep::Kind kind = job.step().kind;
   if (parts_.desired.unreadable().contains(app)) co_return Failure{parts_.desired.unreadable().at(app).message};
-  DesiredApp desired = parts_.desired.apps().contains(app) ? parts_.desired.apps().at(app) : DesiredApp();
-  const AppRecord* record = parts_.observed.record(app);
-  const bool has_begun = record != nullptr && record->request == desired.request;
-  const std::string id = run_of(job).id;
-  if (desired.job == id) {
-    if (kind == DataStep::kRemove || desired.is_removed) co_return done_if(true);
-    if (!has_begun || !has_ended(record->phase)) co_return done_if(false);
-    if (record->phase == AppPhase::kRunning) co_return done_if(true);
-    co_return Failure{fmt::format("version {} does not run: {}", record->failed, record->why)};
-  }
-  if (kind == DataStep::kRedeploy) {
+  const DesiredApp* desired = parts_.desired.find(app);
+  const Result<DeployProgress> progress = follow_deploy(view(), job, desired == nullptr ? DesiredApp() : *desired);
+  if (progress.ok() && !progress->request) co_return done_if(progress->is_done);
+  // Also after a removal: the next deploy gets the restored data.
+  if (job.step().kind == DataStep::kRedeploy && holds_app(job, desired)) {
     const Status<> undone = co_await parts_.runs.undo_migrations(app);
     if (!undone.ok()) co_return try_again(undone.error());
   }
-  // A request that has waited for the restore keeps its ID, for the command that waits for it.
-  if (kind != DataStep::kRedeploy || has_begun) {
-    const AppTarget target = kind == DataStep::kCreate || record == nullptr ? job.request.first : record->target;
-    desired.request = id;
-    desired.version = target.version;
-    desired.scales = target.scales;
-    desired.restarts = target.restarts;
-    desired.is_removed = kind == DataStep::kRemove;
-    desired.looks_up = false;
-    desired.who = "restore";
-    desired.time = rfc3339(parts_.loop.clock().wall());
-  }
-  if (kind == DataStep::kRedeploy && std::ranges::count(job.steps, DataStep::kCreate, &DataStep::kind) > 0) {
-    // An operator's scale may have waited for the restore.
-    const Scales& idle = job.request.first.scales;
-    std::erase_if(desired.scales, [&](const auto& each) { return idle.contains(each.first) && each.second == 0; });
-    desired.scales.merge(Scales(job.request.scales));
-  }
-  desired.migrates = kind == DataStep::kRedeploy;
-  desired.job = id;
-  const Status<> written = co_await parts_.desired.write(app, desired);
+  if (!progress.ok()) co_return Failure{progress.error()};
+  const Status<> written = co_await parts_.desired.write(app, progress->request.value_or(DesiredApp()));
   if (!written.ok()) co_return try_again(written.error());
   co_return done_if(false);
+}
+
+// Returns whether nothing is left of the present step of a job that is being cancelled.
+bool DataKeeper::has_stopped(const DataJob& job) const {
+  const DataStep& step = job.step();
+  if (!step.is_run())
+    return step.kind != DataStep::kRecord && step.kind != DataStep::kExpire && step.kind != DataStep::kOpenTrial;
+  const Run* run = booked_run(job);
+  return run == nullptr || (!run->is_active() && !live_runs(parts_.observed.docker()).contains(run->name()));
 }
 
 Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying) {
@@ -195,7 +179,8 @@ Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying
   const std::string& app = job.request.app;
   const int64_t waited = view().now - job.since;
   const std::string bucket = parts_.stacks.settings().backups.value_or(BackupSettings()).bucket;
-  if (step.is_run()) co_return follow_run(job);
+  if (job.is_cancelling && has_stopped(job)) co_return Failure{std::string("it was cancelled")};
+  if (step.is_run()) co_return job.is_cancelling ? done_if(false) : follow_run(job);
   switch (step.kind) {
     case DataStep::kPrepare:
       if (job.request.kind == DataJobKind::kBackup && !view().is_settled(app))

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "app/render/api_settings.h"
+#include "app/versions/migrations.h"
 #include "app/volumes/copies.h"
 #include "app/volumes/users.h"
 #include "compose/cron.h"
@@ -145,23 +146,42 @@ RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole,
   const AppServices services = read_services(composition);
   const bool is_deploy = record.stage != AppStage::kWhole;
   const bool has_new_volumes = desired.empty_volumes && desired.empty_volumes->request == record.request;
+  const Scales& scales = record.target.scales;
   RolloutPlan plan{changing_services(record, whole, running)};
   bool has_retiring = false;
   std::map<std::string, ServicePhase> phases;
+  std::set<std::string> stopped;  // as for a restore. They start in the order of new ones
   for (const ServiceView& each : running) {
     phases[each.name] = each.phase;
+    if (each.desired == 0 && each.phase != ServicePhase::kDone) stopped.insert(each.name);
     has_retiring = has_retiring || !services.contains(each.name);
     if (is_deploy && services.contains(each.name) && each.phase == ServicePhase::kDone && has_new_volumes)
       plan.changing.insert(each.name);
   }
   for (const auto& [name, service] : services) {
+    if (stopped.contains(name) && (scales.contains(name) ? scales.at(name) : service.replicas) > 0)
+      plan.changing.insert(name);
     if (service.is_idle()) plan.changing.erase(name);
     if (is_deploy && service.labels.contains(compose::kMigrationLabel)) plan.migrations.insert(name);
     const bool serves =
         phases.contains(name) ? phases.at(name) != ServicePhase::kDone : has_retiring && may_take_over(service);
-    if (serves && plan.changing.contains(name) && !record.good.version.empty()) plan.serving.insert(name);
+    if (serves && !stopped.contains(name) && plan.changing.contains(name) && !record.good.version.empty())
+      plan.serving.insert(name);
   }
   return plan;
+}
+
+std::set<std::string> begin_rollout(const Composition& composition, const RolloutPlan& plan, const Waits& waits,
+                                    const std::vector<ServiceView>& running, AppRecord& record,
+                                    ServiceAdditions& added) {
+  record.migrations = migrations_of(composition);
+  if (plan.migrations.empty()) record.stage = AppStage::kWhole;
+  for (const ServiceView& each : running) {
+    if (each.phase == ServicePhase::kDone && plan.changing.contains(each.name)) added[each.name].spared.clear();
+  }
+  std::set<std::string> withheld = plan.changing;
+  std::erase_if(withheld, [&](const std::string& name) { return !waits.contains(name); });
+  return withheld;
 }
 
 }  // namespace terrace::node

@@ -2,6 +2,7 @@
 // functions.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,5 +31,11 @@ ServiceAdditions additions_for(const AdditionFacts& facts);
 // `whole` is the rendering of all services. A deploy that creates empty volumes also runs what is done again.
 RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole, const DesiredApp& desired,
                          const AppRecord& record, const std::vector<ServiceView>& running);
+
+// Notes the plan's migrations in the record, and lets the services that are done run again if the plan changes them.
+// Returns the services that the first part leaves out.
+std::set<std::string> begin_rollout(const Composition& composition, const RolloutPlan& plan, const Waits& waits,
+                                    const std::vector<ServiceView>& running, AppRecord& record,
+                                    ServiceAdditions& added);
 
 }  // namespace terrace::node

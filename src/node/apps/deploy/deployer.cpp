@@ -184,7 +184,9 @@ Task<void> Deployer::run_in_background(Task<void> work) {
 // A version that cannot be read is left to the deploy, which reports that.
 Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
   const Result<std::string, DeploymentError> found = co_await deployment_.look_up(app, desired);
+  errors_.erase(app);
   if (!found.ok() && found.error().is_retryable) {
+    errors_[app] = found.error().why;
     warnings_.warn("deploying " + app, found.error().why + "; retrying");
     co_return;
   }

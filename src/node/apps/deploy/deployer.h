@@ -37,6 +37,8 @@ class Deployer {
   // `runs` is null while the runs are unknown. The `held` applications are left as they are.
   Task<Status<>> reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies);
   bool is_busy() const { return is_busy_; }
+  // Returns why the last attempt at each application's deploy must be repeated. A cause may be empty.
+  const std::map<std::string, std::string>& obstacles() const { return errors_; }
   // Adds why applications are left as they are.
   void add_to(AppsReport& report) const;
 

@@ -39,6 +39,7 @@ class AppDeployment {
     const StackSettings& stacks;
     Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
+    std::function<std::string(const std::string& app)> database_problem;  // returns sentences, or nothing
   };
   explicit AppDeployment(Parts parts)
       : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}

@@ -3,6 +3,9 @@
 
 #include <set>
 #include <string>
+#include <utility>
+
+#include "app/composition.h"
 
 namespace terrace::node {
 
@@ -12,5 +15,13 @@ struct DeploymentError {
   std::set<std::string> missing_volumes = {};  // as in AppRecord
   bool is_unplaced = false;                    // so Docker has seen nothing of it
 };
+
+inline DeploymentError retryable(std::string why) {
+  return {std::move(why), true};
+}
+
+inline DeploymentError permanent(const AppProblem& problem) {
+  return {problem.summary + ". " + problem.detail, false};
+}
 
 }  // namespace terrace::node

@@ -41,6 +41,16 @@ HistoryEntry* open_rollout(AppHistory& history, const std::string& app) {
   return found == history.entries.end() ? nullptr : &*found;
 }
 
+// Returns the entry of a rollout that goes on after all, or null.
+HistoryEntry* reopened_rollout(AppHistory& history, const std::string& app, const std::string& request) {
+  const auto found = std::ranges::find_if(history.entries, [&](const HistoryEntry& each) {
+    return each.outcome == outcome::kSuperseded && each.app == app && each.change.id == request;
+  });
+  if (found == history.entries.end()) return nullptr;
+  found->outcome = outcome::kRunning;
+  return &*found;
+}
+
 void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryView& view) {
   const DesiredApp& desired = view.desired.at(entry.app);
   const auto services = view.services.find(entry.app);
@@ -83,7 +93,11 @@ void follow_app(AppHistory& history, const std::string& app, const DesiredApp& d
   const AppRecord* record = view.records.contains(app) ? &view.records.at(app) : nullptr;
   HistoryMark& mark = history.marks[app];
   HistoryEntry* open = open_rollout(history, app);
-  if (mark.request != desired.request) {
+  if (mark.request != desired.request && desired.withdrawn && desired.withdrawn->back_to == desired.request) {
+    if (open != nullptr) open->outcome = outcome::kCancelled;
+    mark.request = desired.request;
+    open = reopened_rollout(history, app, desired.request);
+  } else if (mark.request != desired.request) {
     if (open != nullptr) follow_rollout(*open, record, view);
     if (open != nullptr && open->outcome == outcome::kRunning) open->outcome = outcome::kSuperseded;
     mark.request = desired.request;
@@ -137,6 +151,7 @@ void follow_jobs(AppHistory& history, const DataBook& book) {
       entry.outcome = outcome::kUnknown;
     } else if (!job->second->is_active()) {
       entry.outcome = job->second->state == DataJobState::kSucceeded ? outcome::kSucceeded : outcome::kFailed;
+      if (!job->second->cancelled_by.empty()) entry.outcome = outcome::kCancelled;
       entry.why = one_line(job->second->error);
     }
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include "app/admission/confinement.h"
 #include "base/age.h"
@@ -19,12 +18,6 @@ namespace {
 // A node that stood still for longer between its decision and its request may no longer be the leader.
 constexpr Duration kRunDecisionLifetime = std::chrono::seconds(30);
 
-std::optional<Run> run_named_by(const std::string& key) {
-  static const RE2 kKey(kRunRequest.prefix() + R"(([a-z0-9-]{1,32})/([0-9a-f]{8,16})\.json)");
-  Run run;
-  return RE2::FullMatch(key, kKey, &run.app, &run.id) ? std::optional(run) : std::nullopt;
-}
-
 }  // namespace
 
 Task<Status<>> RunKeeper::write(RunBook next) {
@@ -39,47 +32,15 @@ Task<Status<>> RunKeeper::write(RunBook next) {
   co_return Status<>();
 }
 
-Task<Status<>> RunKeeper::read_requests() {
-  const Result<std::vector<std::string>> keys = co_await parts_.store.list_keys(kRunRequest.prefix());
-  if (!keys.ok()) co_return Failure{keys.error()};
-  std::vector<Run> requests;
-  for (const std::string& key : *keys) {
-    if (kOutputRequest.names_in(key) || kOutputPage.names_in(key)) continue;
-    std::optional<Run> run = run_named_by(key);
-    if (!run) {
-      warnings_.warn(key, "it has an invalid key");
-      continue;
-    }
-    const Result<Stored<RunRequest>> request = co_await kRunRequest.of(run->app).of(run->id).read(parts_.store);
-    if (!request.ok() && request.error().code != Error::kDamaged) co_return Failure{request.error()};
-    warnings_.check(key, request);
-    if (!request.ok() || !request->value) continue;
-    run->service = request->value->service;
-    run->command = request->value->command;
-    run->started = request->value->started;
-    run->delivers_output = request->value->delivers_output;
-    requests.push_back(std::move(*run));
-  }
-  requests_ = std::move(requests);
-  lists_requests_ = false;
-  co_return Status<>();
-}
-
-Task<Status<>> RunKeeper::delete_recorded_requests() {
-  const std::vector<Run> requests = requests_;
-  for (const Run& request : requests) {
-    if (std::ranges::count(book().runs, request.name(), &Run::name) == 0) continue;
-    const std::string key = kRunRequest.of(request.app).of(request.id).key;
-    const Status<> erased = co_await parts_.store.erase(key);
-    if (!erased.ok()) co_return erased;
-    std::erase(requests_, request);
-  }
-  co_return Status<>();
-}
-
-RunView RunKeeper::view(const DataRuns& data) const {
-  RunView view{whole_seconds(parts_.clock.wall()),  parts_.swarm(), {},
-               run_tasks(parts_.observed.docker()), requests_,      data.wanted_runs()};
+RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
+  RunView view{whole_seconds(parts_.clock.wall()),
+               parts_.swarm(),
+               {},
+               run_tasks(parts_.observed.docker()),
+               std::move(requests.runs),
+               data.wanted_runs(),
+               std::move(requests.deferred),
+               std::move(requests.cancelled)};
   const std::set<std::string> held = data.held_apps();
   for (const auto& [name, record] : parts_.observed.records()) {
     if (record.phase == AppPhase::kRemoving) continue;
@@ -175,12 +136,10 @@ Task<Status<>> RunKeeper::undo_migrations(std::string app) {
   co_return co_await write(std::move(next));
 }
 
-Task<Status<>> RunKeeper::reconcile(DataRuns& data) {
+Task<Status<>> RunKeeper::reconcile(DataRuns& data, RunRequests requests) {
   Status<> done;
-  if (lists_requests_) done = co_await read_requests();
-  warnings_.check("reading the requests for runs", done);
   const Duration decided = parts_.clock.monotonic();
-  RunStep step = next_run_step(RunPolicy{}, view(data),
+  RunStep step = next_run_step(RunPolicy{}, view(data, std::move(requests)),
                                without_outdated_migrations(book(), parts_.volumes, parts_.observed.records()));
   const std::map<std::string, nlohmann::json> specs = co_await admit(step, data);
   if (step.book != book()) {
@@ -200,7 +159,7 @@ Task<Status<>> RunKeeper::reconcile(DataRuns& data) {
     done = co_await end_service(name, true);
     warnings_.check("removing a run", done);
   }
-  co_return co_await delete_recorded_requests();
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -27,6 +27,13 @@ class DataRuns {
   virtual Task<Result<nlohmann::json>> spec_of(Run run) = 0;
 };
 
+// What the operators have asked for. See RunView.
+struct RunRequests {
+  std::vector<Run> runs;
+  std::set<std::string> deferred;
+  std::map<std::string, std::string> cancelled;
+};
+
 class RunKeeper {
  public:
   struct Parts {
@@ -46,22 +53,18 @@ class RunKeeper {
   // Reads the book, unless it is cached.
   Task<Status<>> load() { return book_.load(); }
   // The book must be loaded, and the observed state newer than the book.
-  Task<Status<>> reconcile(DataRuns& data);
+  Task<Status<>> reconcile(DataRuns& data, RunRequests requests);
   // Makes the next deploy of the application run its migrations again.
   Task<Status<>> undo_migrations(std::string app);
-  // Makes the next pass look for requests.
-  void expect_requests() { lists_requests_ = true; }
 
   bool is_loaded() const { return book_.is_loaded(); }
   bool has_stored_book() const { return book_.has_existed(); }
   const RunBook& book() const { return book_.value(); }
 
  private:
-  RunView view(const DataRuns& data) const;
+  RunView view(const DataRuns& data, RunRequests requests) const;
   const Service* service_named(const std::string& name) const;
-  Task<Status<>> read_requests();
   Task<Status<>> write(RunBook next);
-  Task<Status<>> delete_recorded_requests();
   // Returns the spec of the run's service. Fails with kRefused if the run must not start at all.
   Task<Result<nlohmann::json>> admitted_spec(Run run);
   // Returns the specs by the runs' names, and ends the refused runs in the step's book.
@@ -71,8 +74,6 @@ class RunKeeper {
 
   Parts parts_;
   CachedRecord<RunBook> book_;
-  std::vector<Run> requests_;
-  bool lists_requests_ = true;
   WarnOnce warnings_{parts_.log};
 };
 

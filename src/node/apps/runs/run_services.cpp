@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "app/versions/defaults.h"
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/output/output_file.h"
@@ -26,7 +27,7 @@ void drop_own_names(const Service& service, Json& task) {
   }
   if (list_at(task["ContainerSpec"], "Hosts").empty()) return;
   std::erase_if(task["ContainerSpec"]["Hosts"].get_ref<Json::array_t&>(), [&](const Json& entry) {
-    return std::ranges::any_of(names, [&](const std::string& name) { return entry == "0.0.0.0 " + name; });
+    return std::ranges::any_of(names, [&](const std::string& name) { return entry == kOwnAddress + (" " + name); });
   });
 }
 
@@ -58,6 +59,10 @@ Json run_spec(const Run& run, const Service& service) {
   Json& container = task["ContainerSpec"];
   container["Healthcheck"] = {{"Test", Json::array({"NONE"})}};
   container["Labels"][kRunLabel] = run.id;
+  if (!run.entrypoint.empty()) {
+    container["Command"] = run.entrypoint;
+    container.erase("Args");  // as in `docker compose run`
+  }
   if (!run.command.empty()) container["Args"] = run.command;
   if (run.delivers_output) {
     container.erase("TTY");  // a terminal merges the streams, and changes the line ends

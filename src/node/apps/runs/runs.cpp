@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -14,7 +15,7 @@ namespace terrace::node {
 namespace {
 
 constexpr int64_t kStartTimeoutSeconds = 600;
-constexpr int64_t kMaxDelaySeconds = 3600;  // of a schedule or a request
+constexpr int64_t kMaxDelaySeconds = 3600;  // of a schedule, or of a request that no leader has accepted
 constexpr int64_t kServiceKeptSeconds = 3600;
 constexpr int64_t kScheduledServiceKeptSeconds = 600;  // if later runs of it have ended; also of a job on data
 constexpr int64_t kRunKeptSeconds = 2 * kMaxDelaySeconds;
@@ -54,7 +55,8 @@ class RunPlanner {
       for (const std::string& service : app.migrations) start_migration(name, app, service);
       if (app.is_good) start_schedules(name, app);
     }
-    for (const Run& request : view_.requests) start_request(request);
+    const std::set<std::string> accepted = std::exchange(step_.book.waiting, {});
+    for (const Run& request : view_.requests) start_request(request, accepted.contains(request.name()));
     for (const Run& run : view_.data_runs.value_or(std::vector<Run>())) start_data_run(run);
     forget_old_runs();
     change_services();
@@ -66,6 +68,14 @@ class RunPlanner {
     run.state = state;
     run.ended = view_.now;
     if (!why.empty()) run.why = std::move(why);
+  }
+
+  // Returns whether it has ended the run. That of a job on data is cancelled with its job.
+  bool end_if_cancelled(Run& run) const {
+    if (run.kind == RunKind::kData || !view_.cancelled.contains(run.name())) return false;
+    run.cancelled_by = view_.cancelled.at(run.name());
+    end(run, RunState::kFailed, "it was cancelled by " + run.cancelled_by);
+    return true;
   }
 
   // The volumes of a removed application are still moved and deleted.
@@ -85,6 +95,7 @@ class RunPlanner {
       if (task.state == RunTask::State::kLost) return end(run, RunState::kLost, "its node has stopped or left");
       if (task.state == RunTask::State::kRunning) run.state = RunState::kRunning;
     }
+    if (end_if_cancelled(run)) return;
     const int64_t elapsed = view_.now - run.started;
     const std::string error = found == view_.tasks.end() ? "" : found->second.error;
     if (!has_owner(run)) return end(run, RunState::kFailed, "its application was removed");
@@ -143,16 +154,22 @@ class RunPlanner {
     }
   }
 
-  void start_request(const Run& request) {
+  void start_request(const Run& request, bool is_accepted) {
     const auto is_it = [&](const Run& each) {
       return each.name() == request.name() && (policy_.remember_requests || each.is_active());
     };
     if (std::ranges::any_of(step_.book.runs, is_it)) return;
     const auto app = view_.apps.find(request.app);
-    const bool is_late = view_.now - request.started >= kMaxDelaySeconds;
-    if (!is_late && app != view_.apps.end() && !app->second.is_settled) return;
+    const bool is_late = !is_accepted && view_.now - request.started >= kMaxDelaySeconds;
+    const bool must_wait =
+        view_.deferred.contains(request.name()) || (app != view_.apps.end() && !app->second.is_settled);
+    if (must_wait && !is_late && !view_.cancelled.contains(request.name())) {
+      step_.book.waiting.insert(request.name());
+      return;
+    }
     Run& run = add(request, app == view_.apps.end() ? nullptr : &app->second);
-    if (is_late) end(run, RunState::kFailed, "it was requested more than an hour ago");
+    if (!end_if_cancelled(run) && is_late)
+      end(run, RunState::kFailed, "the swarm had no leader for an hour after it was requested");
   }
 
   void start_data_run(Run run) {

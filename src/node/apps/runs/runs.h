@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,8 @@ struct RunView {
   std::vector<Run> requests;             // of `terrace apps run`
   // The runs that the jobs on data need now. Their other runs are stopped. nullopt while that is unknown.
   std::optional<std::vector<Run>> data_runs = {};
+  std::set<std::string> deferred = {};                // the names of the requested runs that wait for earlier requests
+  std::map<std::string, std::string> cancelled = {};  // who has asked for that, by Run::name()
 };
 
 // Only the simulation turns a rule off, to show that it is needed.

@@ -33,6 +33,8 @@ class DesiredState {
   bool is_loaded() const { return loaded_.has_value(); }
 
   const std::map<std::string, DesiredApp>& apps() const { return apps_; }
+  // Returns null for an application without a request.
+  const DesiredApp* find(const std::string& app) const { return apps_.contains(app) ? &apps_.at(app) : nullptr; }
   // Returns the applications whose requests can't be read. They are not among apps().
   const std::map<std::string, Error>& unreadable() const { return unreadable_; }
   // Returns why the last poll has failed.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "app/compat/compose.h"
+#include "app/versions/defaults.h"
 #include "aws/timestamp.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
@@ -193,7 +194,7 @@ std::string exit_cause(const Json& container) {
                                            : "unhealthy: its health check printed: " +
                                                  one_line(to_utf8(output.substr(0, kMaxCheckOutputBytes)));
   if (!has_failed_from_its_start(container, checks, streak)) return cause;
-  const bool calls_own_name = output.find("0.0.0.0") != std::string::npos;
+  const bool calls_own_name = output.find(kOwnAddress) != std::string::npos;
   return cause +
          (calls_own_name ? " (If the program listens only on its own address, set hostname to the checked name)" : "") +
          " (Docker stopped it during its start. If it needs longer, raise start_period in its healthcheck)";

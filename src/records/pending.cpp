@@ -1,0 +1,100 @@
+#include "records/pending.h"
+
+#include <array>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "aws/timestamp.h"
+#include "base/age.h"
+#include "records/data_jobs.h"
+#include "records/fields.h"
+#include "records/node_condition.h"
+
+namespace terrace::inline records {
+
+namespace {
+
+constexpr std::array kRequestTypes = {"change", "run", "job"};
+constexpr size_t kShortIdLength = 8;
+
+// An older command writes only the seconds, and keeps the milliseconds of an earlier request.
+int64_t sending_time(int64_t milliseconds, int64_t seconds) {
+  return milliseconds / 1000 == seconds ? milliseconds : seconds * 1000;
+}
+
+}  // namespace
+
+std::string PendingRequest::title() const {
+  static const std::map<std::string, std::string> kNouns = {
+      {"remove", "removal"},         {"delete", "deletion"}, {"erase", "deletion"},          {"other", "job"},
+      {"schedule", "scheduled run"}, {"prune", "pruning"},   {"secret", "change of secrets"}};
+  return fmt::format("the {} {}{}", kNouns.contains(kind) ? kNouns.at(kind) : kind, id,
+                     subject.empty() ? "" : " (" + subject + ")");
+}
+
+std::string short_request_id(const std::string& request) {
+  std::string id;
+  for (const char each : request) {
+    if (id.size() < kShortIdLength && ((each >= '0' && each <= '9') || (each >= 'a' && each <= 'z'))) id += each;
+  }
+  return id;
+}
+
+// A deploy role writes its requests itself, so no text is trusted to be short.
+PendingRequest pending_change(const std::string& app, const DesiredApp& desired) {
+  PendingRequest request{app, short_request_id(desired.request), PendingRequest::kChange};
+  request.kind = desired.is_removed ? "remove" : "deploy";
+  request.subject = desired.is_removed ? "" : one_line("version " + desired.version);
+  request.who = one_line(desired.who);
+  int64_t seconds = whole_seconds(aws::parse_timestamp(desired.time).value_or(Duration{0}));
+  if (desired.change && desired.change->id == desired.request) {
+    request.kind = one_line(desired.change->action);
+    seconds = desired.change->time;
+  }
+  request.sent = sending_time(desired.sent, seconds);
+  return request;
+}
+
+PendingRequest pending_run(const Run& run) {
+  const bool is_manual = run.kind == RunKind::kManual;
+  return {run.app,
+          run.id,
+          PendingRequest::kRun,
+          is_manual ? "run" : to_string(run.kind),
+          one_line(run.service),
+          is_manual ? one_line(run.who) : kAutomatic,
+          sending_time(run.sent, run.started)};
+}
+
+PendingRequest pending_job(const std::string& id, const DataRequest& request) {
+  PendingRequest job{request.app, id, PendingRequest::kJob, to_string(request.kind), one_line(request.volume)};
+  if (request.imported) job.kind = request.source && request.source->database ? "import" : "copy";
+  if (request.source && !request.imported) job.subject = one_line("backup " + request.source->id);
+  job.who = one_line(request.origin.who);
+  job.sent = sending_time(request.sent, request.time);
+  return job;
+}
+
+void describe(Fields& fields, PendingRequest& request) {
+  fields.required("app", request.app);
+  fields.required("id", request.id);
+  fields.always("type", AsWord<PendingRequest::Type>{request.type, kRequestTypes, PendingRequest::kJob});
+  fields.always("kind", request.kind);
+  fields.optional("subject", request.subject);
+  fields.always("from", request.who);
+  int64_t since = request.sent / 1000;
+  fields.always("since", AsTime{since});
+  request.sent = sending_time(request.sent, since);
+  fields.optional("doing", request.doing);
+  fields.optional("waits_for", request.awaited);
+  if (!request.awaited.empty()) fields.always("waits_since", AsTime{request.waits_since});
+  fields.optional("final", request.why_final);
+  fields.optional("stopping", request.is_stopping);
+}
+
+void describe(Fields& fields, CancelRequest& request) {
+  fields.required("who", request.who);
+}
+
+}  // namespace terrace::inline records

@@ -1,0 +1,108 @@
+"""`terrace apps cancel`, and the order of requests. The node has a real agent and a mock Docker Engine.
+tests/lab/cancel_labs.py has the real one."""
+
+import contextlib
+import json
+import signal
+import subprocess
+import unittest
+from collections.abc import Iterator
+from typing import Any
+
+import apps_engine
+import apps_test
+from polling import until
+
+SHOP = "services: {web: {image: 'web:%d'}}"
+
+
+class Cancel(apps_test.AppsCase):
+    def setUp(self) -> None:
+        self.until_published()
+        self.apps("deploy", self.app("shop", SHOP % 1))
+
+    def as_json(self, *words: object) -> Any:
+        return json.JSONDecoder().raw_decode((said := self.apps(*words, "-json"))[said.index("{") :])[0]
+
+    def requests(self) -> dict[str, dict[str, Any]]:
+        return {each["id"]: each for each in self.as_json("status", "shop").get("requests", [])}
+
+    @contextlib.contextmanager
+    def without_leader(self) -> Iterator[None]:
+        self.node.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.node.process.send_signal(signal.SIGCONT)
+
+    def start_endless_run(self) -> tuple[str, dict[str, Any]]:
+        """Returns the run's ID and its task."""
+        tasks: list[dict[str, Any]] = []
+
+        def start_run(spec: dict[str, Any]) -> Any:
+            answer = apps_engine.Engine.start_run(self.engine, spec)
+            self.engine.tasks[-1].update(DesiredState="running", Status={"State": "running"})
+            tasks.append(self.engine.tasks[-1])
+            return answer
+
+        self.engine.start_run = start_run
+        self.addCleanup(delattr, self.engine, "start_run")
+        run = self.as_json("run", "-detach", "shop", "web")["id"]
+        return run, until("the run has a task", lambda: tasks, 60)[0]
+
+    def test_a_run_is_cancelled_only_when_its_task_has_ended(self) -> None:
+        run, task = self.start_endless_run()
+        self.fails(2, "cancel", "-timeout=1s", "shop")
+        until("it is stopped", lambda: self.requests()[run].get("stopping"), 60)
+        self.assertEqual(self.engine.services[task["ServiceID"]]["Spec"]["Mode"]["Replicated"]["Replicas"], 0)
+        task["Status"] = {"State": "shutdown"}
+        who = self.as_json("cancel", "shop", run)["cancelled_by"]
+        self.assertEqual([each["cancelled_by"] for each in self.state("shop")["runs"] if each["id"] == run], [who])
+        self.assertEqual(self.requests(), {})
+        self.assertEqual(self.account.keys("etcd/apps/runs/shop/"), [])
+
+    def test_requests_that_have_not_begun_are_withdrawn(self) -> None:
+        before = self.state("shop")
+        with self.without_leader():
+            run = self.as_json("run", "-detach", "shop", "web")["id"]
+            terrace = self.cluster.terrace
+            command = [terrace.program, "apps", "remove", "-auto-approve", "shop"]
+            removal = self.enterContext(subprocess.Popen(command, cwd=terrace.directory, env=terrace.environment))
+            self.addCleanup(removal.kill)
+            until("it is stored", lambda: '"removed"' in self.account.object("etcd/apps/wanted/shop.json"), 30)
+            choices = [line.split()[4] for line in self.fails(1, "cancel", "shop").splitlines() if "#" in line]
+            self.assertEqual(choices[0], run)
+            for each in choices:
+                self.apps("cancel", "-detach", "shop", each)
+        self.assertEqual(removal.wait(timeout=60), 1)
+        for each in choices:
+            self.assertIn("cancelled_by", self.as_json("cancel", "shop", each))
+        after = self.state("shop")
+        self.assertEqual([after[each] for each in ("version", "request", "from", "state")],
+                         [before[each] for each in ("version", "request", "from", "state")])
+        self.assertNotIn(f"shop_run_{run}", [each["Spec"]["Name"] for each in self.engine.services.values()])
+
+    def test_a_run_gets_the_version_of_an_earlier_deploy_and_its_entrypoint(self) -> None:
+        with self.without_leader():
+            self.apps("deploy", "-detach", self.app("shop", SHOP % 2))
+            run = self.as_json("run", "-detach", "-entrypoint=sh -c 'echo a'", "shop", "web")["id"]
+
+        def containers() -> list[dict[str, Any]]:
+            specs = [each["Spec"] for each in list(self.engine.services.values())]
+            return [each["TaskTemplate"]["ContainerSpec"] for each in specs if each["Name"] == f"shop_run_{run}"]
+
+        (container,) = until("the run starts", containers, 60)
+        self.assertRegex(container["Image"], "^web:2")
+        self.assertEqual((container["Command"], container.get("Args")), (["sh", "-c", "echo a"], None))
+
+    def test_what_has_ended_or_is_unknown_is_refused(self) -> None:
+        run = self.as_json("run", "shop", "web")["id"]
+        deploy = self.state("shop")["request"][:8]
+        for words in [run], [deploy], ["00000000"], ["../a"], [""], []:
+            self.fails(1, "cancel", "shop", *words)
+        self.fails(1, "cancel", "nothing")
+        self.assertEqual([each for each in self.account.keys("etcd/apps/") if each.endswith(".cancel")], [])
+
+
+if __name__ == "__main__":
+    unittest.main()

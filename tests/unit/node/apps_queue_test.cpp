@@ -1,0 +1,146 @@
+// Tests the order of an application's requests: deploys, runs and jobs.
+#include "node/apps/inbox/queue.h"
+
+#include <algorithm>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "docker/labels.h"
+#include "node/apps/runs/runs.h"
+
+namespace terrace::node {
+namespace queue_test {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+struct QueueWorld {
+  QueueWorld() {
+    records["shop"].request = "first";
+    records["shop"].phase = AppPhase::kRunning;
+    desired["shop"].request = "first";
+    docker.services.emplace_back().app = "shop";
+    docker.nodes.push_back({.id = "n", .state = SwarmNode::State::kReady});
+  }
+
+  // The ID of a request is its kind. All are sent within one second.
+  void send(const std::string& kind) {
+    ++sent;
+    if (kind == "deploy") {
+      desired["shop"].request = kind;
+      desired["shop"].change = {kind, "deploy", "", sent / 1000};
+      desired["shop"].sent = sent;
+    } else if (kind == "run") {
+      requested_runs.push_back(
+          RunRequest{.service = "web", .command = {}, .started = sent / 1000, .sent = sent}.run("shop", kind));
+    } else {
+      jobs[kind] = {.kind = kind == "backup" ? DataJobKind::kBackup : DataJobKind::kRestore,
+                    .app = "shop",
+                    .time = sent / 1000,
+                    .sent = sent};
+    }
+  }
+
+  // Begins the request, and ends it.
+  void finish(const std::string& kind) {
+    if (kind == "deploy") records["shop"].request = kind;
+    if (kind == "run") requested_runs.clear();
+    jobs.erase(kind);
+  }
+
+  RequestQueue queue() const { return queue_of({desired, records, docker, runs, book, requested_runs, jobs}); }
+
+  std::set<std::string> awaited_by(const std::string& id) const {
+    const RequestQueue all = queue();
+    return std::ranges::find(all.requests, id, &PendingRequest::id)->awaited;
+  }
+
+  int64_t sent = 1'000'000;
+  std::map<std::string, DesiredApp> desired;
+  AppRecords records;
+  DockerView docker;
+  RunBook runs;
+  DataBook book;
+  std::vector<Run> requested_runs;
+  DataRequests jobs;
+};
+
+RunView run_view(std::vector<Run> requests) {
+  RunView view{1000, "swarm", {}, {}, std::move(requests)};
+  view.apps["shop"].is_settled = true;
+  view.apps["shop"].services["web"] = {"", 3600};
+  return view;
+}
+
+TEST(AppsQueue, OnlyTheEarliestRequestMayBeginInEachOrder) {
+  std::vector<std::string> kinds = {"backup", "deploy", "restore", "run"};
+  for (bool has_more = true; has_more; has_more = std::ranges::next_permutation(kinds).found) {
+    QueueWorld world;
+    for (const std::string& kind : kinds) world.send(kind);
+    for (const std::string& kind : kinds) {
+      const RequestQueue queue = world.queue();
+      std::vector<std::string> free;
+      for (const PendingRequest& each : queue.requests) {
+        if (each.awaited.empty()) free.push_back(each.id);
+      }
+      EXPECT_THAT(free, ElementsAre(kind));
+      EXPECT_EQ(queue.deferred_apps.empty(), kind == "deploy" || world.records["shop"].request == "deploy");
+      EXPECT_EQ(queue.deferred_runs.empty(), kind == "run" || world.requested_runs.empty());
+      EXPECT_FALSE(queue.deferred_jobs.contains(kind));
+      world.finish(kind);
+    }
+    EXPECT_THAT(world.queue().requests, IsEmpty());
+  }
+}
+
+TEST(AppsQueue, ADeployTakesThePlaceOfOneThatHasNotEnded) {
+  QueueWorld world;
+  world.records["shop"].phase = AppPhase::kDeploying;
+  world.send("restore");
+  world.book.jobs.push_back({.id = "restore", .request = world.jobs["restore"], .steps = {{DataStep::kHold}}});
+  EXPECT_THAT(world.awaited_by("restore"), ElementsAre("first"));
+  world.send("deploy");
+  EXPECT_THAT(world.queue().deferred_apps, IsEmpty());
+}
+
+TEST(AppsQueue, ARestoreWaitsUntilTheTaskOfACancelledRunHasEnded) {
+  QueueWorld world;
+  world.send("run");
+  world.send("restore");
+  RunView view = run_view(world.requested_runs);
+  world.runs = next_run_step({}, view, {}).book;
+  world.book.jobs.push_back(
+      {.id = "restore", .request = world.jobs["restore"], .steps = {{DataStep::kHold}}, .holds = true});
+  world.docker.services.push_back(
+      parse_service({{"ID", "s"}, {"Spec", {{"Name", "shop_run_run"}, {"Labels", {{kRunLabel, "run"}}}}}}));
+  SwarmTask& task = world.docker.tasks.emplace_back();
+  task.service_id = "s";
+  task.node_id = "n";
+  task.state = TaskState::kRunning;
+
+  view.tasks["shop_run_run"].state = RunTask::State::kRunning;
+  view.cancelled["shop_run_run"] = "ada";
+  const RunStep step = next_run_step({}, view, world.runs);
+  world.runs = step.book;
+  EXPECT_THAT(step.stop, ElementsAre("shop_run_run"));
+  EXPECT_EQ(world.runs.runs.at(0).cancelled_by, "ada");
+  EXPECT_THAT(world.awaited_by("restore"), ElementsAre("run"));
+  task.state = TaskState::kShutdown;
+  EXPECT_THAT(world.awaited_by("restore"), IsEmpty());
+}
+
+TEST(AppsQueue, AnAcceptedRunIsNeverDropped) {
+  const auto request = RunRequest{"web", {}, 1000}.run("shop", "1");
+  RunView view = run_view({request});
+  view.deferred = {request.name()};
+  const RunBook waiting = from_text<RunBook>(to_text(next_run_step({}, view, {}).book)).value();
+  EXPECT_THAT(waiting.runs, IsEmpty());
+  view.now += 100'000;
+  view.deferred.clear();
+  EXPECT_EQ(next_run_step({}, view, waiting).create.size(), 1);
+  EXPECT_THAT(next_run_step({}, view, {}).create, IsEmpty());
+}
+
+}  // namespace queue_test
+}  // namespace terrace::node
