@@ -5,7 +5,7 @@ import base64
 import pathlib
 from collections.abc import Callable
 
-from . import registry
+from . import deferred_changes, registry
 from .account import Account
 from .alarms import Alarms
 from .consoles import Consoles
@@ -46,6 +46,7 @@ class Controls:
             "/organization": self.account.organization.set_rules,
             "/public-dns": PUBLIC_DNS.set_records,
             "/rds-roots": self.rds_roots,
+            "/maintenance-window": deferred_changes.pass_window,
             "/late-answers": lambda state: setattr(self.late, "enabled", state != "off"),
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),

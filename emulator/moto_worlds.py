@@ -22,7 +22,7 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer
 
-from . import connect_endpoints, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
+from . import connect_endpoints, deferred_changes, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
 from .account import Account
 from .connections import Handler
 from .controls import Controls
@@ -190,6 +190,7 @@ def main():
     moto_more.keep_subnet_groups()
     moto_more.separate_restored_databases()
     moto_updates.install()
+    deferred_changes.install()
     moto_certificates.keep_server_certificates()
     moto_certificates.keep_instance_protocols()
     moto_certificates.validate_by_records()

@@ -126,6 +126,10 @@ class Moto:
         """All objects that exist now are old."""
         ask(self.port, "/settle", self.host)
 
+    def pass_maintenance_window(self):
+        """RDS applies the pending changes of all instances."""
+        ask(self.port, "/maintenance-window", self.host)
+
     def refuse_load_balancers(self, on=True):
         """CreateLoadBalancer fails with OperationNotPermitted."""
         ask(self.port, f"/refuse-load-balancers?{'on' if on else 'off'}", self.host)

@@ -10,7 +10,7 @@ variable "rds_instance_class" {
 }
 
 variable "rds_storage_gib" {
-  description = "Storage of each database in GiB. It can only grow, by at least 10 percent. RDS applies a change in the next maintenance window. Changes a running cluster: in place."
+  description = "Storage of each database in GiB. It can only grow, by at least 10 percent. terrace up adds it at once, without downtime. Changes a running cluster: in place."
   type        = number
   default     = 20
 

@@ -19,6 +19,7 @@
 #include "cluster/account/listed_applications.h"
 #include "cluster/cluster_lock.h"
 #include "cluster/directory/wanted_stacks.h"
+#include "cluster/edits/database_changes.h"
 #include "cluster/may_change.h"
 #include "cluster/run/cluster_plan.h"
 #include "cluster/run/first_run.h"
@@ -131,6 +132,9 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
     return run.apply(signals, run.gate());
   };
   if (code == 0 && run.has_work(listing)) code = run.pass_gate(act);
+  if (code == 0 && run.plans().contains(cluster::kDatabaseStack) &&
+      !context.check(cluster::warn_of_pending_changes(access, *run.plan_of(cluster::kDatabaseStack))))
+    code = 1;
   first.close();
   run.close();
   applied = {run.selected(), run.roles_to_roll(), has_begun && code != 0 && !signals.interrupt.requested};

@@ -18,10 +18,16 @@ enum class Condition : uint8_t {
   kUpToDate,
   kChanged,
   kDrifted,
+  kPending,  // AWS has accepted its changes, and applies them later
   kInterrupted,
   kLocked,
   kUnreadable,
   kError
+};
+
+struct PendingChange {
+  std::string text;
+  std::string command;  // that applies it now
 };
 
 struct StackStatus {
@@ -32,6 +38,7 @@ struct StackStatus {
   plan::Counts counts;
   std::vector<std::string> drifted;  // the address and changed attributes of each drifted object
   bool lacks_addresses = false;      // it has a listener, but none of the DNS records that should lead to it
+  std::vector<PendingChange> pending;
   std::vector<std::string> errors;
   std::optional<state::LockInfo> lock;
 };

@@ -81,6 +81,8 @@ class StacksRun : public providers::SiblingOutputs {
   // Returns false if a value is refused.
   bool begin_planning();
   Task<bool> plan_all(const char* operation);
+  // Adds the planned storage of the databases at once, which RDS would defer. That stack is then planned again.
+  Status<> grow_databases(ClusterLock* lock, Consent consent);
   // Applies every stack when those it needs are done; what does not need a failed one goes on. `passed` has the
   // lock, the order of the steps, and the losses that the operator has approved.
   Task<void> apply_all(apply::Interrupt& interrupt, Gate& passed);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cluster/edits/applied_values.h"
+#include "cluster/edits/database_changes.h"
 #include "cluster/edits/protections.h"
 #include "cluster/run/certificate_wait.h"
 #include "cluster/run/run.h"
@@ -41,6 +42,16 @@ std::vector<std::string> StacksRun::waits_for(const std::string& name) const {
     if (std::find(needs.begin(), needs.end(), needed) != needs.end()) before.push_back(other);
   }
   return before;
+}
+
+Status<> StacksRun::grow_databases(ClusterLock* lock, Consent consent) {
+  if (!plans().contains(kDatabaseStack) || runs_.at(kDatabaseStack)->failed) return {};
+  StackRun& run = *runs_.at(kDatabaseStack);
+  for (const plan::ResourceChange* grown : TRY(grow_storage(directory_, *plan_of(kDatabaseStack), lock, consent))) {
+    run.changed = true;
+    if (changed_attributes(grown->before, grown->after).size() == 1) ++run.updated;  // or else the rest counts it
+  }
+  return {};
 }
 
 Task<void> StacksRun::apply_all(apply::Interrupt& interrupt, Gate& passed) {

@@ -8,6 +8,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/edits/database_changes.h"
 #include "cluster/edits/node_changes.h"
 #include "cluster/nodes/roll_step.h"
 #include "cluster/run/folderless_states.h"
@@ -53,10 +54,12 @@ bool lacks_addresses(const plan::Plan& plan) {
 }
 
 // Sets the status of a stack from its plan. A change to a drifted object counts as drift, not as a changed file.
-void judge(StackStatus& status, const plan::Plan& plan) {
+void judge(StackStatus& status, const plan::Plan& plan, const std::vector<PendingChanges>& pending) {
   std::map<std::string, const plan::ResourceChange*> changes;
   for (const plan::ResourceChange& change : plan.changes) {
-    if (change.action != plan::Action::kNoOp && change.action != plan::Action::kRead)
+    const auto covers = [&](const PendingChanges& each) { return each.covers(change); };
+    if (change.action != plan::Action::kNoOp && change.action != plan::Action::kRead &&
+        std::ranges::none_of(pending, covers))
       changes[plan.address_of(change)] = &change;
   }
   for (const plan::Drift& drift : plan.drift) {
@@ -76,6 +79,7 @@ void judge(StackStatus& status, const plan::Plan& plan) {
   bool by_files = !changes.empty() || (status.drifted.empty() && outputs);
   status.condition = by_files                  ? Condition::kChanged
                      : !status.drifted.empty() ? Condition::kDrifted
+                     : !pending.empty()        ? Condition::kPending
                                                : Condition::kUpToDate;
 }
 
@@ -134,7 +138,7 @@ class StatusReader {
     status.time = rfc3339(directory_.loop.clock().wall());
     read_states();
     run_.plan("OperationTypePlan");
-    for (StackStatus& each : stacks_) finish(each);
+    for (StackStatus& each : stacks_) TRY(finish(each));
     run_.close();
     directory_.reporter.progress("Reading the cluster's health");
     TRY(read_health());
@@ -179,14 +183,20 @@ class StatusReader {
     }
   }
 
-  void finish(StackStatus& stack) {
-    if (stack.condition != Condition::kUpToDate) return;
-    const plan::Plan* plan = run_.plan_of(stack.name);
-    if (plan != nullptr) return judge(stack, *plan);
+  Status<> finish(StackStatus& stack) {
+    if (stack.condition != Condition::kUpToDate) return {};
+    if (const plan::Plan* plan = run_.plan_of(stack.name)) {
+      std::vector<PendingChanges> pending;
+      if (stack.name == kDatabaseStack) pending = TRY(find_pending_changes(directory_, *plan));
+      for (const PendingChanges& each : pending) stack.pending.push_back({each.text(), each.command(status.region)});
+      judge(stack, *plan, pending);
+      return {};
+    }
     const bool is_refused = run_.refusal().has_errors() && !run_.plan_errors(stack.name).has_errors();
     stack.condition = is_refused ? Condition::kChanged : Condition::kError;
     for (const Diagnostic& diagnostic : run_.plan_errors(stack.name).items())
       stack.errors.push_back(diagnostic.summary + ": " + diagnostic.detail);
+    return {};
   }
 
   // Nodes that run prove that their stack was created, and so were the stacks that it depends on. In a directory

@@ -151,6 +151,7 @@ class Running:
         if not changes and self.destroy_settings() == before:
             assert "No changes." in output, output[-2500:]
             return NO_EFFECT, output
+        self.moto.pass_maintenance_window()
         self.cluster.terrace("plan", "-detailed-exitcode", *self.stacks)
         creates_subnet = any("CreateSubnet" in change for change in changes)
         return WITH_ROLL if any(map(FOR_NEW_NODES.search, changes)) and not creates_subnet else IN_PLACE, output

@@ -46,6 +46,7 @@ const char* kind_of(const StackStatus& stack) {
       return "create";
     case Condition::kChanged:
     case Condition::kDrifted:
+    case Condition::kPending:
     case Condition::kLocked:
       return "update";
     case Condition::kNeverCreated:

@@ -41,6 +41,8 @@ const char* name_of(Condition condition) {
       return "changed in the files";
     case Condition::kDrifted:
       return "drifted";
+    case Condition::kPending:
+      return "pending";
     case Condition::kInterrupted:
       return "interrupted";
     case Condition::kLocked:

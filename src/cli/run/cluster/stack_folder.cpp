@@ -6,6 +6,7 @@
 #include "base/own_process.h"
 #include "cli/run/cluster_directory.h"
 #include "cluster/edits/data_loss.h"
+#include "cluster/edits/database_changes.h"
 #include "cluster/edits/protections.h"
 #include "cluster/run/state_checks.h"
 
@@ -171,6 +172,7 @@ Status<> FolderGate::apply_and_record(const plan::Plan& plan, const std::functio
                  fmt::format("{} to add, {} to change, {} to destroy.", counts.create, counts.update, counts.destroy),
                  has_succeeded);
   }
+  if (has_succeeded && stack_ == cluster::kDatabaseStack) return cluster::warn_of_pending_changes(*access_, plan);
   return cluster::shown_unless(has_succeeded);
 }
 

@@ -177,6 +177,7 @@ Status<> ClusterRun::apply(Signals& signals, cluster::Gate& passed) {
   // The stack https asks ACM in the midst of its apply.
   if (plans().contains("https") && !cluster::steps_before_certificate_wait(*plan_of("https")).empty())
     TRY(access_.connect());
+  TRY(grow_databases(lock, flags_.consent));
   if (!losses.smaller.empty())
     TRY(cluster::shrink_groups(access_.cluster(), access_.reporter, lock, losses, flags_.consent.allow_data_loss));
   signals.is_changing = true;

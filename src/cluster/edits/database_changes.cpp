@@ -1,0 +1,172 @@
+#include "cluster/edits/database_changes.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "base/text.h"
+#include "cluster/wait.h"
+#include "lang/members.h"
+
+namespace terrace::cluster {
+
+namespace {
+
+// "Settings for DB instances" in the RDS guide has the downtimes.
+struct DeferredSetting {
+  const char* member;
+  const char* attribute;
+  const char* option;  // of the AWS CLI
+  const char* name;
+  const char* downtime;
+};
+constexpr std::array<DeferredSetting, 6> kDeferredSettings = {{
+    {"AllocatedStorage", "allocated_storage", "allocated-storage", "storage in GiB", "no downtime"},
+    {"DBInstanceClass", "instance_class", "db-instance-class", "class", "the server is down for some minutes"},
+    {"MultiAZ", "multi_az", "multi-az", "standby", "no downtime, but slower for a while"},
+    {"EngineVersion", "engine_version", "engine-version", "version", "the server is down during the upgrade"},
+    {"BackupRetentionPeriod", "backup_retention_period", "backup-retention-period", "days of backups",
+     "the server restarts if backups are switched on or off"},
+    {"Iops", "iops", "iops", "IOPS", "no downtime"},
+}};
+
+std::string plain_text(const nlohmann::json& value) {
+  return value.is_string() ? value.get<std::string>() : json_text(value);
+}
+
+std::string changes_text(const nlohmann::json& values) {
+  std::vector<std::string> changes;
+  for (const auto& [member, value] : values.items()) {
+    const auto* known = std::ranges::find(kDeferredSettings, member, &DeferredSetting::member);
+    changes.push_back(known == kDeferredSettings.end()
+                          ? member + " (its downtime is unknown)"
+                          : fmt::format("{} {} ({})", known->name, plain_text(value), known->downtime));
+  }
+  return joined(changes);
+}
+
+std::vector<const plan::ResourceChange*> servers_in(const plan::Plan& plan) {
+  std::vector<const plan::ResourceChange*> servers;
+  for (const plan::ResourceChange& change : plan.changes) {
+    const bool stays = change.action == plan::Action::kNoOp || change.action == plan::Action::kUpdate;
+    if (stays && plan.resource_of(change).address.type == "aws_db_instance") servers.push_back(&change);
+  }
+  return servers;
+}
+
+Result<nlohmann::json> describe_database(Directory& directory, const std::string& name) {
+  TRY(directory.connect());
+  const nlohmann::json found =
+      TRY(directory.cluster().call("Reading " + name, "rds", "DescribeDBInstances", {{"DBInstanceIdentifier", name}}));
+  if (list_at(found, "DBInstances").empty()) return Failure{action_failed("Reading " + name, "RDS does not list it")};
+  return list_at(found, "DBInstances").front();
+}
+
+Status<> await_storage(Directory& directory, const std::string& name, uint64_t size, ClusterLock* lock) {
+  const std::string continues = "RDS goes on. Run the same command again.";
+  const WaitOptions options{.max_interval = std::chrono::seconds(15),
+                            .timeout = std::chrono::minutes(80),
+                            .timed_out = {Error::kTimeout, name + " does not have its new storage yet", continues},
+                            .interrupted = Error{Error::kInterrupted, "Interrupted", continues}};
+  const Status<> grown = wait_until(directory.loop, directory.reporter, options, [&]() -> Result<Poll> {
+    if (lock != nullptr) TRY(lock->renew());
+    const nlohmann::json server = TRY(describe_database(directory, name));
+    const std::string status = text_at(server, "DBInstanceStatus");
+    directory.reporter.progress(fmt::format("Waiting for the storage of {}, which is {}", name, status));
+    const bool is_usable = status == "available" || status == "storage-optimization";
+    return is_usable && number_at(server, "AllocatedStorage") >= size ? Poll::kDone : Poll::kWaiting;
+  });
+  directory.reporter.progress("");
+  return grown;
+}
+
+}  // namespace
+
+bool PendingChanges::covers(const plan::ResourceChange& change) const {
+  if (change.action != plan::Action::kUpdate || lang::text_of(change.before, "identifier") != server) return false;
+  return std::ranges::all_of(changed_attributes(change.before, change.after), [&](const std::string& attribute) {
+    const auto* known = std::ranges::find(kDeferredSettings, attribute, &DeferredSetting::attribute);
+    if (known == kDeferredSettings.end() || !values.contains(known->member)) return false;
+    const nlohmann::json& value = values.at(known->member);
+    if (value.is_boolean()) return value == lang::truth_of(change.after, known->attribute);
+    if (value.is_number()) return value == lang::number_of(change.after, known->attribute);
+    return value == lang::text_of(change.after, known->attribute);
+  });
+}
+
+std::string PendingChanges::text() const {
+  return fmt::format("RDS changes {} in its next weekly maintenance window, {} UTC: {}.", server, window,
+                     changes_text(values));
+}
+
+std::string PendingChanges::command(const std::string& region) const {
+  std::string options;
+  for (const DeferredSetting& each : kDeferredSettings) {
+    if (!values.contains(each.member)) continue;
+    const nlohmann::json& value = values.at(each.member);
+    options += value.is_boolean() ? fmt::format(" --{}{}", value.get<bool>() ? "" : "no-", each.option)
+                                  : fmt::format(" --{} {}", each.option, plain_text(value));
+  }
+  return fmt::format("aws rds modify-db-instance --region {} --db-instance-identifier {}{} --apply-immediately", region,
+                     server, options);
+}
+
+Result<std::vector<PendingChanges>> find_pending_changes(Directory& directory, const plan::Plan& plan) {
+  std::vector<PendingChanges> found;
+  for (const plan::ResourceChange* change : servers_in(plan)) {
+    const std::string name = lang::text_of(change->before, "identifier");
+    const nlohmann::json server = TRY(describe_database(directory, name));
+    nlohmann::json values = object_at(server, "PendingModifiedValues");
+    values.erase("MasterUserPassword");  // RDS applies it as soon as it can
+    if (!values.empty()) found.push_back({name, std::move(values), text_at(server, "PreferredMaintenanceWindow")});
+  }
+  return found;
+}
+
+Status<> warn_of_pending_changes(Directory& directory, const plan::Plan& plan) {
+  for (const PendingChanges& each : TRY(find_pending_changes(directory, plan)))
+    directory.reporter.warn(
+        "Changes of the database are pending",
+        fmt::format("{} To apply them now, run:\n  {}", each.text(), each.command(directory.values().region)));
+  return {};
+}
+
+Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directory, const plan::Plan& plan,
+                                                              ClusterLock* lock, Consent consent) {
+  std::vector<const plan::ResourceChange*> growing = servers_in(plan);
+  std::erase_if(growing, [](const plan::ResourceChange* each) {
+    return lang::number_of(each->after, "allocated_storage") <= lang::number_of(each->before, "allocated_storage");
+  });
+  if (growing.empty()) return growing;
+  for (PendingChanges& each : TRY(find_pending_changes(directory, plan))) {
+    for (const char* member : {"AllocatedStorage", "StorageType", "Iops", "StorageThroughput"})
+      each.values.erase(member);
+    const auto is_it = [&](const auto* change) { return lang::text_of(change->before, "identifier") == each.server; };
+    if (each.values.empty() || std::ranges::none_of(growing, is_it)) continue;
+    const Question question{"Apply", "Do you want to apply these changes now?",
+                            fmt::format("With more storage, RDS also applies all that is pending for {}: {}.",
+                                        each.server, changes_text(each.values))};
+    if (consent.auto_approve) directory.reporter.caution(question.detail);
+    TRY(lock != nullptr ? consent.ask(*lock, question) : consent.ask(directory.reporter, question));
+  }
+  for (const plan::ResourceChange* change : growing) {
+    const std::string name = lang::text_of(change->before, "identifier");
+    const int64_t size = lang::number_of(change->after, "allocated_storage");
+    TRY(directory.reporter.check_interrupt());
+    // An interrupted run may have asked already, and RDS takes no request while it works.
+    const nlohmann::json server = TRY(describe_database(directory, name));
+    if (text_at(server, "DBInstanceStatus") != "modifying" ||
+        std::cmp_not_equal(number_at(object_at(server, "PendingModifiedValues"), "AllocatedStorage"), size))
+      TRY(directory.cluster().call(
+          "Adding storage to " + name, "rds", "ModifyDBInstance",
+          {{"DBInstanceIdentifier", name}, {"AllocatedStorage", size}, {"ApplyImmediately", true}}));
+    TRY(await_storage(directory, name, static_cast<uint64_t>(size), lock));
+    directory.reporter.say(fmt::format("{} has {} GiB of storage now.", name, size));
+  }
+  return growing;
+}
+
+}  // namespace terrace::cluster

@@ -1,0 +1,41 @@
+// RDS defers some changes of a server to its maintenance window. This finds them, and makes more storage arrive at
+// once.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/cluster_directory.h"
+#include "cluster/cluster_lock.h"
+#include "cluster/consent.h"
+#include "cluster/plans.h"
+
+namespace terrace::cluster {
+
+inline constexpr const char* kDatabaseStack = "rds";
+
+struct PendingChanges {
+  std::string server;
+  nlohmann::json values;  // RDS's PendingModifiedValues
+  std::string window;     // "tue:10:33-tue:11:03"
+
+  // Returns whether the planned change only repeats them.
+  bool covers(const plan::ResourceChange& change) const;
+  // Returns sentences about the changes, their downtime and their time.
+  std::string text() const;
+  // Returns the command that applies them now.
+  std::string command(const std::string& region) const;
+};
+
+// These take the plan of kDatabaseStack.
+
+// Leaves out the servers for which nothing is pending.
+Result<std::vector<PendingChanges>> find_pending_changes(Directory& directory, const plan::Plan& plan);
+Status<> warn_of_pending_changes(Directory& directory, const plan::Plan& plan);
+
+// Gives the servers the storage that the plan adds, and waits for it. RDS then applies all that is pending, so it asks
+// first if there is more. Returns the changes of the servers that have grown. `lock` may be null.
+Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directory, const plan::Plan& plan,
+                                                              ClusterLock* lock, Consent consent);
+
+}  // namespace terrace::cluster

@@ -1,0 +1,76 @@
+"""RDS defers some changes to its maintenance window. More storage arrives at once, and the rest shows as pending."""
+
+import contextlib
+import json
+import shlex
+import subprocess
+import sys
+import unittest
+from typing import Any
+
+import cluster
+import questions
+import world
+from emulator.request import Request
+
+UP = "up", "-auto-approve", "rds"
+
+
+class Pending(unittest.TestCase):
+    def setUp(self) -> None:
+        self.moto = self.enterContext(contextlib.closing(world.Moto()))
+        self.proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        made = cluster.Cluster(self.proxy.endpoint, stacks=(*cluster.FIVE, "route53", "rds"))
+        self.cluster = self.enterContext(contextlib.closing(made))
+        self.cluster.set("rds_engines", '["postgres"]')
+        self.terrace = self.cluster.terrace
+        self.terrace(*UP)
+
+    def server(self) -> tuple[int, str]:
+        (found,) = world.session(self.moto.endpoint)("rds").describe_db_instances()["DBInstances"]
+        return found["AllocatedStorage"], found["DBInstanceClass"]
+
+    def status(self) -> tuple[str, dict[str, Any]]:
+        """Returns the stack's condition, and the problems."""
+        status = json.loads(self.terrace("status", "-json"))
+        (stack,) = (each for each in status["stacks"] if each["name"] == "rds")
+        return stack["status"], {each["code"]: each for each in status["health"]["problems"]}
+
+    def test_a_deferred_change_is_pending_until_the_window_or_the_printed_command(self) -> None:
+        for name in "db.t3.small", "db.t3.medium":
+            before = self.server()
+            self.cluster.set("rds_instance_class", f'"{name}"')
+            self.assertIn("--apply-immediately", self.terrace(*UP))
+            self.assertEqual(self.server(), before)
+            condition, problems = self.status()
+            self.assertEqual((condition, {"stack_changed", "stack_drifted"} & set(problems)), ("pending", set()))
+            if name == "db.t3.small":
+                self.moto.pass_maintenance_window()
+            else:
+                command = [sys.executable, "-m", "awscli", *shlex.split(problems["database_pending"]["command"])[1:]]
+                subprocess.run(command, env=self.terrace.environment, check=True, stdout=subprocess.DEVNULL)
+            self.assertEqual(self.server(), (20, name))
+            self.assertNotIn("database_pending", self.status()[1])
+            self.terrace("plan", "-detailed-exitcode", "rds")
+
+    def test_a_full_server_grows_at_once_and_takes_no_downtime_unasked(self) -> None:
+        def as_full(request: Request, content: bytes) -> bytes:
+            is_full = b"DescribeDBInstances" in request.body and b"<AllocatedStorage>20<" in content
+            return content.replace(b"Status>available", b"Status>storage-full") if is_full else content
+
+        self.proxy.rewrite = as_full
+        self.cluster.set("rds_storage_gib", "30")
+        self.cluster.set("rds_instance_class", '"db.t3.small"')
+        self.terrace(*UP)
+        self.assertEqual(self.server(), (30, "db.t3.micro"))
+
+        self.cluster.set("rds_storage_gib", "40")
+        self.assertEqual(questions.answer(self.terrace, "up rds", lambda: None), (1, True))  # nobody answers the second
+        self.assertEqual(self.server(), (30, "db.t3.micro"))
+        self.assertIn("db.t3.small (the server is down", " ".join(self.terrace(*UP).split()))
+        self.assertEqual(self.server(), (40, "db.t3.small"))
+        self.terrace("plan", "-detailed-exitcode", "rds")
+
+
+if __name__ == "__main__":
+    unittest.main()
