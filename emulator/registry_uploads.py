@@ -1,5 +1,5 @@
 """ECR's operations that push an image, which moto lacks. docker-registry stores the image, and checks its digests and
-its manifest.
+its manifest. It also knows which images exist: Docker pushes to it without moto.
 
 https://docs.aws.amazon.com/AmazonECR/latest/APIReference/API_UploadLayerPart.html"""
 
@@ -17,6 +17,10 @@ from moto.ecr.responses import ECRResponse
 from .patching import around, operation_of
 
 SMALLEST_PART = 5 << 20  # but for the last
+MANIFESTS = (
+    "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, "
+    "application/vnd.docker.distribution.manifest.v2+json, application/vnd.docker.distribution.manifest.list.v2+json"
+)
 
 
 def install(store: tuple[str, int]) -> None:
@@ -25,7 +29,7 @@ def install(store: tuple[str, int]) -> None:
     def send(method: str, path: str, refusal: str, body: bytes = b"", kind: str = "application/octet-stream") -> str:
         """Returns the response's Location."""
         with contextlib.closing(http.client.HTTPConnection(*store)) as connection:
-            connection.request(method, path, body, {"Content-Type": kind})
+            connection.request(method, path, body, {"Content-Type": kind, "Accept": MANIFESTS})
             response = connection.getresponse()
             if response.status >= 300:
                 raise JsonRESTError(refusal, response.read().decode())
@@ -69,3 +73,13 @@ def install(store: tuple[str, int]) -> None:
         path, manifest = f"/v2/{params['repositoryName']}/manifests/{params['imageTag']}", params["imageManifest"]
         send("PUT", path, "LayersNotFoundException", manifest.encode(), json.loads(manifest)["mediaType"])
         return original(response)
+
+    @around(ECRResponse, "describe_images")
+    def describe_images(original: Any, response: Any) -> Any:
+        params = json.loads(response.body)
+        if "imageIds" not in params:
+            return original(response)
+        name = params["repositoryName"]
+        for each in params["imageIds"]:
+            send("GET", f"/v2/{name}/manifests/{each.get('imageDigest') or each['imageTag']}", "ImageNotFoundException")
+        return ActionResult({"imageDetails": [{"repositoryName": name} for _ in params["imageIds"]]})

@@ -19,6 +19,7 @@ namespace terrace::inline app {
 struct AppSecret {
   std::string parameter;  // its key in `terrace apps secret`
   std::string template_driver;
+  std::string part = {};  // see database_part()
 };
 
 struct Composition {

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "app/stack_settings.h"
+
 namespace terrace::inline app {
 
 Status<AppProblem> check_app_name(const std::string& name) {
@@ -16,6 +18,13 @@ Status<AppProblem> check_app_name(const std::string& name) {
                             fmt::format("An application's name must have 1 to {} lower-case letters, digits and "
                                         "hyphens, and must not begin with a hyphen.",
                                         kMaxNameLength)}};
+}
+
+std::string database_part(const std::string& key) {
+  for (const char* part : {"host", "port", "user", "password", "database"}) {
+    if (key == fmt::format("{}.{}", kDatabaseSecret, part)) return part;
+  }
+  return "";
 }
 
 Status<AppProblem> check_secret_key(const std::string& key) {

@@ -9,6 +9,9 @@ namespace terrace::inline app {
 
 Status<AppProblem> check_app_name(const std::string& name);
 Status<AppProblem> check_secret_key(const std::string& key);
+// Returns "host" for the key database_url.host, and the same for port, user, password and database. Returns an empty
+// string for any other key.
+std::string database_part(const std::string& key);
 
 // `bucket` is the application's own, and may be empty.
 Variables platform_variables(const std::string& cluster, const std::string& account, const std::string& region,

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include "aws/provider/provider.h"
+#include "base/readiness.h"
 #include "cluster/cluster.h"
 #include "cluster/reporter.h"
 #include "state/backend.h"
@@ -19,6 +20,7 @@ struct Host {
   aws::ProcessRunner& processes;
   state::Backends& backends;
   Reporter& reporter;
+  Readiness& readiness;
 
   bool has_variable(const std::string& name) const {
     return environment.contains(name) && !environment.at(name).empty();

@@ -149,6 +149,7 @@ inline constexpr const char* kImport = "import";                     // DataRequ
 inline constexpr const char* kFolderVolumes = "folder_volumes";      // it erases no folder through a volume's name
 inline constexpr const char* kCancel = "cancel";                     // and AppsReport::requests
 inline constexpr const char* kEntrypoint = "entrypoint";             // RunRequest::entrypoint
+inline constexpr const char* kDatabaseParts = "database_parts";      // AppSecret::part
 inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it
 }  // namespace feature
 

@@ -54,12 +54,17 @@ struct AppBackup {
   bool is_sealed = false;          // the root CA's key opens the password
   std::vector<BackupPart> parts;
   std::optional<BackupPart> database;
-  std::set<std::string> missing;      // the volumes that could not be saved, and kDatabasePart
-  std::vector<std::string> warnings;  // sentences about what a restore can't bring back
+  std::set<std::string> missing;                  // the volumes that could not be saved, and kDatabasePart
+  std::vector<std::string> warnings;              // sentences about what a restore can't bring back
+  std::optional<std::set<std::string>> replaced;  // by the restore that has taken it; nullopt before version 0.4
   bool operator==(const AppBackup&) const = default;
 
   bool is_partial() const { return !missing.empty(); }
   bool has_data() const { return !parts.empty() || database; }
+  // Returns whether it may have a volume or a database as an operator did not want to keep it.
+  bool was_replaced(const std::string& part) const {
+    return kind == BackupKind::kBeforeRestore && (!replaced || replaced->contains(part));
+  }
   std::set<std::string> volumes() const;
   uint64_t bytes() const;
   uint64_t pause() const;

@@ -9,10 +9,10 @@ namespace terrace::inline records {
 namespace {
 
 constexpr std::array kDataSteps = {
-    "prepare",  "create",    "hold",    "stop",       "record",      "switch", "release",    "start",
-    "redeploy", "remove",    "expire",  "open-trial", "close-trial", "pull",   "claim",      "connect",
-    "dump",     "save-dump", "save",    "copy-out",   "copy-in",     "fetch",  "fetch-dump", "load",
-    "trial",    "swap",      "discard", "erase",      "check",       "forget", "other"};
+    "prepare",  "create",    "hold",    "stop",       "record",      "switch",  "release", "start",
+    "redeploy", "remove",    "expire",  "open-trial", "close-trial", "pull",    "claim",   "connect",
+    "dump",     "save-dump", "warm-up", "save",       "copy-out",    "copy-in", "fetch",   "fetch-dump",
+    "load",     "trial",     "swap",    "discard",    "erase",       "check",   "forget",  "other"};
 static_assert(kDataSteps.size() == DataStep::kOther + 1);
 
 }  // namespace
@@ -93,6 +93,7 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("previous_snapshot", job.previous_snapshot);
   fields.optional("warnings", job.warnings);
   fields.optional("untried", job.untried);
+  fields.optional("moment", job.moment);
   fields.optional("cancelled_by", job.cancelled_by);
   fields.optional("cancelling", job.is_cancelling);
   if (fields.is_reading() && job.is_active() && job.next >= job.steps.size())

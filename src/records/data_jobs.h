@@ -79,9 +79,10 @@ struct DataStep {
     // Each of these is a run on `instance`.
     kPull,
     kClaim,    // fails if the volumes have files
-    kConnect,  // fails if the database refuses the application's login
+    kConnect,  // fails if the database can't take the fetched dump
     kDump,
     kSaveDump,
+    kWarmUp,  // for a kSave that must pause together with others
     kSave,
     kCopyOut,
     kCopyIn,
@@ -131,6 +132,7 @@ struct DataJob {
   std::string previous_snapshot = {};      // a move: the copy before the latest, which the receiving node has
   std::vector<std::string> warnings = {};  // sentences
   std::string untried = {};                // a check: why it tries no restore
+  int64_t moment = 0;                      // a backup: when all its nodes pause
   std::string cancelled_by = {};
   bool is_cancelling = false;  // it gives up as soon as its present step has stopped
   bool operator==(const DataJob&) const = default;

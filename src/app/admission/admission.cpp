@@ -92,6 +92,10 @@ class Admission {
       if (!report.more_domains && has_route_options(service.labels))
         return Failure{leader_too_old("the paths, redirects and timeouts of terrace.https")};
     }
+    for (const auto& [key, secret] : composition_.secrets) {
+      if (!secret.part.empty() && leader_lacks(report, feature::kDatabaseParts))
+        return Failure{leader_too_old(fmt::format("the secret {}.{}", secret.parameter, secret.part))};
+    }
     if (leader_lacks(report, feature::kVolumeCopies) &&
         std::ranges::any_of(users_in(composition_, app_, {}), &VolumeUser::is_colocated))
       return Failure{leader_too_old(std::string("the label ") + compose::kColocateLabel)};

@@ -11,7 +11,8 @@ std::set<std::string> parts_of(const AppBackup& backup) {
   return parts;
 }
 
-const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted) {
+const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted,
+                                bool is_for_lost) {
   const auto rank = [&](const AppBackup& backup) {
     // A volume is also missing if only one of its copies is.
     const auto is_wanted = [&](const std::string& part) { return wanted.contains(part); };
@@ -20,7 +21,10 @@ const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std
   };
   const AppBackup* best = nullptr;
   for (const AppBackup& backup : backups) {
-    if (backup.kind != BackupKind::kBeforeRestore && (best == nullptr || rank(*best) <= rank(backup))) best = &backup;
+    const auto was_replaced = [&](const std::string& part) { return backup.was_replaced(part); };
+    const bool counts = backup.kind != BackupKind::kBeforeRestore ||
+                        (is_for_lost && !wanted.empty() && std::ranges::none_of(wanted, was_replaced));
+    if (counts && (best == nullptr || rank(*best) <= rank(backup))) best = &backup;
   }
   return best;
 }

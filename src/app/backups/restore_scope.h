@@ -13,9 +13,10 @@ namespace terrace::inline app {
 std::set<std::string> parts_of(const AppBackup& backup);
 
 // Returns the newest backup with the most of the `wanted` parts. If none are named, a whole backup goes before a
-// partial one. Never returns one that a restore has taken, so that a repeated command does not undo the first. May
-// return null.
-const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted);
+// partial one. Never returns one that a restore has taken, so that a repeated command does not undo the first,
+// unless the parts are lost and that restore has left them alone. May return null.
+const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std::set<std::string>& wanted,
+                                bool is_for_lost = false);
 
 // Takes what is outside of the request's scope out of its source and its copies. `present` are the cluster's volumes.
 void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& present);

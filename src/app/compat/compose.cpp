@@ -8,6 +8,7 @@
 
 #include "app/compat/service.h"
 #include "app/compat/variables.h"
+#include "app/stack_settings.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/stack.h"
@@ -144,7 +145,8 @@ void take_secrets(Composition& composition) {
     const std::string parameter = is_external(secret) ? external_name(key, secret) : key;
     const Status<AppProblem> checked = check_secret_key(parameter);
     if (!checked.ok()) throw AppProblem{checked.error()};
-    composition.secrets[key] = {parameter, text_at(secret, "template_driver")};
+    const std::string part = is_external(secret) ? database_part(parameter) : "";
+    composition.secrets[key] = {part.empty() ? parameter : kDatabaseSecret, text_at(secret, "template_driver"), part};
   }
 }
 

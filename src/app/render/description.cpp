@@ -23,7 +23,8 @@ nlohmann::json describe_version(const Composition& composition) {
     description["configs"][key][is_text ? "content" : "sha256"] = is_text ? text : hex_encode(sha256(text));
   }
   for (const auto& [key, secret] : composition.secrets) {
-    nlohmann::json& entry = description["secrets"][key] = {{"external", true}, {"name", secret.parameter}};
+    const std::string name = secret.part.empty() ? secret.parameter : secret.parameter + "." + secret.part;
+    nlohmann::json& entry = description["secrets"][key] = {{"external", true}, {"name", name}};
     if (!secret.template_driver.empty()) entry["template_driver"] = secret.template_driver;
   }
   return description;

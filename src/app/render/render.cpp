@@ -144,9 +144,9 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
     if (secret_version == secret_versions.end())
       throw AppProblem{fmt::format("{} has no secret {}", app, secret.parameter),
                        fmt::format("Set it with \"terrace apps secret set {} {}\".", app, secret.parameter)};
-    const std::string name = name_in_docker(app, key, secret_version->second);
+    const std::string name = name_in_docker(app, key, secret_version->second + secret.part);
     document["secrets"][key] = Json{{"external", true}, {"name", name}};
-    rendering.secrets.push_back({name, secret.parameter, secret_version->second, secret.template_driver});
+    rendering.secrets.push_back({name, secret.parameter, secret_version->second, secret.template_driver, secret.part});
   }
   for (const auto& [name, service] : as_written.items())
     rendering.fingerprints[name] = fingerprint(document, name, service);

@@ -19,6 +19,7 @@ struct NewSecret {
   std::string parameter;
   std::string version;
   std::string template_driver;
+  std::string part = {};
 };
 
 // A variable whose value is a secret.

@@ -48,8 +48,8 @@ AwsAccess::AwsAccess(Context& context, bool json)
                                        context.environment.all(), waiting_identity(context))),
       backends(context.loop, context.random, {{"http", http.get()}, {"s3", s3.get()}}, backend_options(context)),
       reporter(context, json),
-      host{context.loop, context.files, context.random, context.environment.all(),
-           pool,         processes,     backends,       reporter} {
+      host{context.loop, context.files, context.random, context.environment.all(), pool, processes,
+           backends,     reporter,      context.network} {
   pool.is_interrupted = [&context] { return context.signals != nullptr && context.signals->interrupt.requested; };
   pool.longest_capacity_wait = context.timeout;
 }

@@ -22,7 +22,7 @@ constexpr const char* kCommandReads =
     "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones ec2:DescribeInstanceConnectEndpoints "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
-    "ec2:GetEbsDefaultKmsKeyId "
+    "ec2:GetEbsDefaultKmsKeyId ecr:DescribeImages "
     "elbv2:DescribeTargetHealth iam:GetOpenIDConnectProvider route53:GetHostedZone "
     "acm:DescribeCertificate route53:ListResourceRecordSets "
     "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "

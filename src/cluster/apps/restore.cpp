@@ -18,6 +18,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/own_images.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
@@ -39,12 +40,16 @@ std::set<std::string> wanted_parts(const RestoreOptions& options, const AppsRepo
   return lost;
 }
 
+std::string listing_advice(const RestoreOptions& options) {
+  return fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
+                     options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
+}
+
 // Returns the backups that the options may mean. There is at least one.
 Result<std::vector<AppBackup>> named_backups(std::vector<AppBackup> backups, const RestoreOptions& options) {
-  const std::string advice = fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
-                                         options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
+  const std::string advice = listing_advice(options);
   std::erase_if(backups, [&](const AppBackup& each) { return !each.id.starts_with(options.backup); });
-  if (backups.empty() || (options.backup.empty() && app::default_backup(backups, {}) == nullptr))
+  if (backups.empty())
     return refuse(fmt::format("{} has no backup{}{}", options.app, options.backup.empty() ? "" : " ", options.backup),
                   advice);
   if (backups.size() > 1 && !options.backup.empty())
@@ -83,6 +88,7 @@ class Restore {
     if (target_ != backup_.app) TRY(check_shared_data());
     if (options_.takes_secrets) requested.secrets = other_secrets_;
     if (!running.empty()) return requested;
+    TRY(deployed() == nullptr ? check_backups_images() : require_running_images(apps_, *deployed()));
     TRY(match_copies());
     // With -lost, no data is replaced.
     DataRequest request{.kind = DataJobKind::kRestore,
@@ -121,8 +127,13 @@ class Restore {
   Status<> choose_backup(const std::vector<AppBackup>& backups) {
     if ((!options_.scope.is_whole() || options_.takes_secrets) && !knows_copies())
       return agent_too_old("-volume, -database, -lost and -secrets");
-    backup_ =
-        options_.backup.empty() ? *app::default_backup(backups, wanted_parts(options_, report_)) : backups.front();
+    const std::set<std::string> wanted = wanted_parts(options_, report_);
+    const AppBackup* chosen =
+        options_.backup.empty() ? app::default_backup(backups, wanted, options_.scope.is_for_lost) : &backups.front();
+    if (chosen == nullptr)
+      return refuse(options_.app + " has no backup, except from before a restore",
+                    "Name one. " + listing_advice(options_));
+    backup_ = *chosen;
     for (const std::string& part : options_.scope.only) {
       if (!app::parts_of(backup_).contains(part))
         return refuse(fmt::format("The backup {} does not have {}", backup_.id, part),
@@ -135,6 +146,7 @@ class Restore {
         backups, {}, [](const AppBackup& each) { return std::pair(each.is_partial(), each.time); });
     if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
       apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
+    if (options_.scope.is_for_lost) name_newer_backups(backups, wanted);
     for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
     const DataReport& data = report_.data.value();
     const auto is_failed_check = [&](const DataProblem& each) {
@@ -143,6 +155,18 @@ class Restore {
     if (options_.from.empty() && std::ranges::any_of(data.problems, is_failed_check))
       report_restores(apps_, data, options_.app);
     return {};
+  }
+
+  void name_newer_backups(const std::vector<AppBackup>& backups, const std::set<std::string>& lost) const {
+    for (const AppBackup& each : backups) {
+      const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
+      if (each.time <= backup_.time || std::ranges::none_of(each.volumes(), is_lost)) continue;
+      const auto was_replaced = [&](const std::string& part) { return each.was_replaced(part); };
+      apps_.reporter.caution(fmt::format("The backup {} is newer, but {}. To restore it instead, name it.", each.id,
+                                         std::ranges::any_of(lost, was_replaced)
+                                             ? "may have data that a restore has replaced"
+                                             : "lacks a lost volume"));
+    }
   }
 
   Status<> check_target() const {
@@ -267,6 +291,24 @@ class Restore {
         fmt::format("The backup's version can't be deployed as {}", target_),
         fmt::format("{}. Deploy {} from files that fit, and run this command again. It then restores only the data.",
                     fits.error().summary, target_));
+  }
+
+  Status<> check_backups_images() const {
+    std::set<std::string> images;
+    for (const auto& [name, service] : app::read_services(composition_)) images.insert(service.image);
+    const std::string missing = TRY(missing_own_image(apps_, images));
+    if (missing.empty()) return {};
+    const std::string secrets = copied_secrets_.empty()
+                                    ? ""
+                                    : fmt::format(
+                                          " First give these secrets any value with \"terrace apps secret set {} "
+                                          "KEY\": {}. The restore sets the backup's.",
+                                          target_, fmt::join(std::views::keys(copied_secrets_), ", "));
+    return refuse(
+        "The backup's version needs an image that is gone",
+        fmt::format("ECR does not have {}. Nothing was changed.\n\nDeploy {} from its source with \"terrace apps "
+                    "deploy\".{} Then run this command again, with -secrets and the backup {}.",
+                    missing, target_, secrets, backup_.id));
   }
 
   Status<> approve() {

@@ -6,6 +6,7 @@
 #include <csignal>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "app/backups/restic.h"
 #include "base/encoding.h"
@@ -13,13 +14,20 @@
 #include "base/own_process.h"
 #include "base/text.h"
 #include "cluster/apps/backups.h"
-#include "cluster/wait.h"
+#include "cluster/transfer/credentials_endpoint.h"
 #include "records/bucket_store.h"
 #include "records/node_condition.h"
 
 namespace terrace::cluster {
 
 namespace {
+
+constexpr Duration kTurnInterval = std::chrono::milliseconds(20);
+
+// Lets the loop draw the progress, and answer restic's request for credentials.
+Task<void> turn_loop(Loop& loop) {
+  co_await loop.sleep(std::chrono::milliseconds(1));
+}
 
 // What restic has printed: JSON for its progress and result, and text or JSON for errors.
 class ResticOutput {
@@ -33,10 +41,15 @@ class ResticOutput {
   std::string progress;
   std::string summary;
   std::vector<std::string> errors;  // the first few, and the last
+  std::vector<std::string> news;    // those that are to be shown at once, because restic may retry for minutes
 
  private:
   void take_line(const std::string& line) {
-    constexpr size_t kKeptErrors = 4;
+    constexpr size_t kKeptErrors = 4, kShownErrors = 20;
+    // Older versions print these as text, despite --json.
+    static const RE2 kRemark(
+        "^(created restic repository|Please note that|the repository. Losing|irrecoverably lost|restoring <|"
+        "verifying files|finished verifying)");
     const nlohmann::json message =
         nlohmann::json::parse(line.substr(std::min(line.find('{'), line.size())), nullptr, false);
     const std::string type = message.is_object() ? text_at(message, "message_type") : "";
@@ -44,16 +57,18 @@ class ResticOutput {
       summary = json_text(message);
     } else if (type == "status") {
       progress = ": " + size_text(number_at(message, "bytes_done") + number_at(message, "bytes_restored"));
-    } else if (!trim(line).empty() && type != "initialized") {
+    } else if (!trim(line).empty() && type != "initialized" && !RE2::PartialMatch(line, kRemark)) {
       std::string text =
           type.empty() ? line : text_at(message, "message") + text_at(object_at(message, "error"), "message");
       if (text.empty()) text = line;
       if (errors.size() == kKeptErrors) errors.pop_back();
       errors.push_back(one_line(to_utf8(text)));
+      if (++count_ <= kShownErrors) news.push_back(errors.back());
     }
   }
 
   std::string partial_;
+  size_t count_ = 0;  // of the errors
 };
 
 // Writes what the pipe takes, and closes it at the end of the source, or if restic has.
@@ -77,13 +92,11 @@ Status<> require_restic(const Host& host) {
                 "example with \"sudo apt install restic\".");
 }
 
-Result<Restic> Restic::open(const Apps& apps, const std::string& app, const std::string& key,
+Result<Restic> Restic::open(const Host& host, const Apps& apps, const std::string& app, const std::string& key,
                             const std::string& password) {
   const std::optional<BackupSettings> backups = apps.settings().value_or(app::StackSettings()).backups;
   if (!backups) return refuse("These credentials can't reach the backups", "Use an operator's.");
   aws::Backend& backend = apps.cluster.aws();
-  const aws::CredentialsResult keys = apps.cluster.loop.run(backend.credentials().credentials());
-  if (!keys.ok()) return refuse("No AWS credentials", keys.error().describe());
   SpawnOptions options;
   options.arguments = {"restic", "--no-cache", "--json"};
   if (const std::string& bundle = backend.client().config().ca_bundle; !bundle.empty())
@@ -91,15 +104,12 @@ Result<Restic> Restic::open(const Apps& apps, const std::string& app, const std:
   options.environment = {{"RESTIC_REPOSITORY", app::restic_repository(backend.client(), *backups, app, key)},
                          {"RESTIC_PASSWORD", password},
                          {"RESTIC_PROGRESS_FPS", "2"},
-                         {"AWS_DEFAULT_REGION", backups->region},
-                         {"AWS_ACCESS_KEY_ID", keys->access_key_id},
-                         {"AWS_SECRET_ACCESS_KEY", keys->secret_access_key},
-                         {"AWS_SESSION_TOKEN", keys->session_token}};
+                         {"AWS_DEFAULT_REGION", backups->region}};
   // These would be about the operator's own backups.
   for (const char* name : {"REPOSITORY_FILE", "PASSWORD_FILE", "PASSWORD_COMMAND", "KEY_HINT", "AWS_ASSUME_ROLE_ARN"})
     options.environment[std::string("RESTIC_") + name] = std::nullopt;
   options.parent_death_signal = SIGINT;  // it then removes its lock
-  return Restic(apps, restic_folder(app, key) + "/config", std::move(options));
+  return Restic(host, apps, restic_folder(app, key) + "/config", std::move(options));
 }
 
 Result<std::string> Restic::run(const std::string& action, const std::vector<std::string>& arguments,
@@ -107,6 +117,8 @@ Result<std::string> Restic::run(const std::string& action, const std::vector<std
   Result<Pipe, std::string> input = Pipe::open(), output = Pipe::open();
   if (!input.ok() || !output.ok()) return Failure{action_failed(action, input.ok() ? output.error() : input.error())};
   SpawnOptions options = options_;
+  CredentialsEndpoint endpoint(host_, apps_.cluster.aws().credentials());
+  options.environment.merge(TRY(endpoint.listen()));
   options.arguments.insert(options.arguments.end(), arguments.begin(), arguments.end());
   options.directory = folder;
   options.input = input->reader.get();
@@ -123,20 +135,23 @@ Result<std::string> Restic::run(const std::string& action, const std::vector<std
   Status<> fed;
   std::string pending;
   std::array<char, 4096> buffer{};
+  Duration last_turn{0};
   while (true) {
     std::array<pollfd, 2> ends = {{{output->reader.get(), POLLIN, 0}, {fed.ok() ? feed.get() : -1, POLLOUT, 0}}};
-    ::poll(ends.data(), ends.size(), 500);
+    ::poll(ends.data(), ends.size(), 20);
     if (ends[1].revents != 0) {
       fed = feed_pipe(feed, pending, source);
       if (!fed.ok()) child->signal(SIGINT);
       if (!fed.ok()) feed.close();
-      if (ends[0].revents == 0) continue;
     }
     const ssize_t got = ends[0].revents == 0 ? -1 : ::read(ends[0].fd, buffer.data(), buffer.size());
     if (got == 0) break;
     if (got > 0) said.take({buffer.data(), static_cast<size_t>(got)});
+    if (apps_.cluster.now() - last_turn < kTurnInterval) continue;
+    for (const std::string& error : std::exchange(said.news, {})) apps_.reporter.caution("restic: " + error);
     apps_.reporter.progress(action + said.progress);
-    pause(apps_.cluster.loop, apps_.reporter, std::chrono::milliseconds(1));  // the loop draws the progress
+    apps_.cluster.loop.run(turn_loop(apps_.cluster.loop));
+    last_turn = apps_.cluster.now();
   }
   const ExitStatus status = child->wait();
   apps_.reporter.progress("");

@@ -19,7 +19,7 @@ class Restic {
   using Source = std::function<Result<std::string>()>;
 
   // `apps` has read its settings. `key` is the ID of the cluster's key.
-  static Result<Restic> open(const Apps& apps, const std::string& app, const std::string& key,
+  static Result<Restic> open(const Host& host, const Apps& apps, const std::string& app, const std::string& key,
                              const std::string& password);
 
   Status<> create_if_missing() const;
@@ -30,8 +30,8 @@ class Restic {
   Status<> fetch(const std::string& snapshot, const std::string& path, const std::string& target) const;
 
  private:
-  Restic(const Apps& apps, std::string config_key, SpawnOptions options)
-      : apps_(apps), config_key_(std::move(config_key)), options_(std::move(options)) {}
+  Restic(const Host& host, const Apps& apps, std::string config_key, SpawnOptions options)
+      : host_(host), apps_(apps), config_key_(std::move(config_key)), options_(std::move(options)) {}
 
   Result<BackupPart> save(const std::vector<std::string>& arguments, const std::string& folder,
                           const Source& source) const;
@@ -39,6 +39,7 @@ class Restic {
   Result<std::string> run(const std::string& action, const std::vector<std::string>& arguments,
                           const std::string& folder = "", const Source& source = {}) const;
 
+  const Host& host_;
   const Apps& apps_;
   std::string config_key_;
   SpawnOptions options_;

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cluster/apps/backups.h"
 #include "cluster/apps/folder.h"
+#include "cluster/apps/own_images.h"
 #include "cluster/data_requests.h"
 #include "cluster/transfer/dump_file.h"
 #include "cluster/transfer/restic.h"
@@ -101,6 +102,7 @@ class Import {
         options_.app, "import-" + short_hash(mark).substr(0, 8), {{copy_ ? copy_->name : kDatabasePart}}};
     if (std::string running = TRY(running_restore(apps_.reporter, data, identity)); !running.empty()) return running;
     warn_of_repetition(apps_, data, identity);
+    TRY(require_running_images(apps_, TRY(apps_.report_of(report, options_.app))));
     TRY(approve());
     DataRequest request = TRY(upload(identity));
     TRY(require_no_session_lock(host_, apps_.cluster));  // an upload can take long
@@ -168,7 +170,7 @@ class Import {
     const app::BackupKey key =
         TRY(apps_.run("Reading the key of the backups",
                       app::ensure_backup_key(cluster.aws().client(), cluster.random, cluster.values.name)));
-    const Restic restic = TRY(Restic::open(apps_, options_.app, key.id(), key.password_of(options_.app)));
+    const Restic restic = TRY(Restic::open(host_, apps_, options_.app, key.id(), key.password_of(options_.app)));
     TRY(restic.create_if_missing());
     BackupPart part = TRY(dump_ ? restic.save_stream(dump_->name(), [this] { return dump_->read(); })
                                 : restic.save_folder(options_.path));
@@ -240,7 +242,7 @@ Result<Export> prepare_export(const Host& host, Apps& apps, const std::string& a
   return Export{copy, target};
 }
 
-Status<> finish_export(Apps& apps, const Export& wanted, const DataJobReport& job) {
+Status<> finish_export(const Host& host, Apps& apps, const Export& wanted, const DataJobReport& job) {
   const VolumeReport& volume = wanted.volume;
   const std::vector<AppBackup> backups = TRY(list_backups(apps, backup_bucket(apps), job.app));
   const auto backup = std::ranges::find(backups, job.backup, &AppBackup::id);
@@ -256,7 +258,7 @@ Status<> finish_export(Apps& apps, const Export& wanted, const DataJobReport& jo
   const std::optional<std::string> password =
       TRY(apps.run("Reading the key of the backups",
                    app::find_backup_password(cluster.aws().client(), cluster.values.name, job.app, backup->key)));
-  const Restic restic = TRY(Restic::open(apps, job.app, backup->key, password.value_or("")));
+  const Restic restic = TRY(Restic::open(host, apps, job.app, backup->key, password.value_or("")));
   const std::string download = wanted.folder + ".terrace-download";
   remove_download(download);
   TRY(on_disk("Cannot create a folder", cluster.files.make_directories(download, 0700)));

@@ -29,6 +29,6 @@ struct Export {
 Result<Export> prepare_export(const Host& host, Apps& apps, const std::string& app, const std::string& volume,
                               const std::string& node, const std::string& folder);
 // Writes the files that the job's backup has of it. The folder appears when all are there.
-Status<> finish_export(Apps& apps, const Export& wanted, const DataJobReport& job);
+Status<> finish_export(const Host& host, Apps& apps, const Export& wanted, const DataJobReport& job);
 
 }  // namespace terrace::cluster

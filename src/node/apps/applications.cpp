@@ -229,7 +229,8 @@ AppsReport Applications::report() const {
   history_.add_to(report);
   report.features = {feature::kVerifiedUrls,  feature::kHistory,      feature::kRestart,      feature::kMaintenance,
                      feature::kRequestLogs,   feature::kVolumeCopies, feature::kHealthyOrder, feature::kImport,
-                     feature::kFolderVolumes, feature::kComposeRules, feature::kCancel,       feature::kEntrypoint};
+                     feature::kFolderVolumes, feature::kComposeRules, feature::kCancel,       feature::kEntrypoint,
+                     feature::kDatabaseParts};
   if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
   report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) {

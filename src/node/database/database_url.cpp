@@ -1,6 +1,7 @@
 #include "node/database/database_url.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "base/encoding.h"
 
@@ -25,6 +26,20 @@ StoredUrl describe_url(const std::string& app, const std::string& version, const
     if (url.find("://" + login + ":") != std::string::npos) stored.login = login;
   }
   return stored;
+}
+
+Result<std::map<std::string, std::string>> libpq_variables(const std::string& url) {
+  static const RE2 kUrl(R"(postgres(?:ql)?://([^:@/]+):([^@/]*)@([\w.-]+)(?::(\d+))?/([^?]+)(?:\?.*)?)");
+  std::string user, password, host, port, database;
+  if (!RE2::FullMatch(url, kUrl, &user, &password, &host, &port, &database))
+    return Failure{std::string("the secret database_url is not of the form postgres://USER:PASSWORD@HOST/DATABASE")};
+  return std::map<std::string, std::string>{{"PGUSER", percent_decode(user)},
+                                            {"PGPASSWORD", percent_decode(password)},
+                                            {"PGHOST", host},
+                                            {"PGPORT", port.empty() ? "5432" : port},
+                                            {"PGDATABASE", percent_decode(database)},
+                                            {"PGSSLMODE", "require"},
+                                            {"PGCONNECT_TIMEOUT", "20"}};
 }
 
 }  // namespace terrace::node

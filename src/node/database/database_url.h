@@ -1,9 +1,11 @@
 // The secret with which an application reaches its database.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "app/node_services.h"
+#include "base/result.h"
 #include "node/database/rotation.h"
 
 namespace terrace::node {
@@ -13,5 +15,8 @@ std::string database_url(const std::string& app, const std::string& login, const
                          const std::string& address, bool is_verified);
 std::string url_fingerprint(const std::string& url);
 StoredUrl describe_url(const std::string& app, const std::string& version, const std::string& url);
+
+// Splits a database's URL into libpq's variables. The password is under PGPASSWORD.
+Result<std::map<std::string, std::string>> libpq_variables(const std::string& url);
 
 }  // namespace terrace::node

@@ -57,15 +57,15 @@ std::string postgres_image(int server_version, bool dumps) {
                      dumps ? server_version : std::max(server_version, kFirstDumpVersion));
 }
 
-Task<Result<std::optional<int>>> find_postgres_version(aws::Client& client, std::string cluster, std::string host) {
+Task<Result<std::optional<ServerFacts>>> find_server_facts(aws::Client& client, std::string cluster, std::string host) {
   const std::string name = cluster + "-postgres";
   const Result<nlohmann::json> server = co_await describe_server(client, name);
   if (!server.ok()) co_return Failure{server.error()};
-  if (text_at(object_at(*server, "Endpoint"), "Address") != host) co_return std::optional<int>();
+  if (text_at(object_at(*server, "Endpoint"), "Address") != host) co_return std::optional<ServerFacts>();
   int major = 0;
   if (!RE2::PartialMatch(text_at(*server, "EngineVersion"), R"(^(\d+))", &major))
     co_return Failure{"RDS does not tell the version of " + name};
-  co_return std::optional(major);
+  co_return std::optional(ServerFacts{major, number_at(*server, "AllocatedStorage") << 30U});
 }
 
 Task<Result<std::string>> download_roots(Network& network, aws::Client& client) {

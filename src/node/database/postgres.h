@@ -14,8 +14,13 @@ inline constexpr const char* kDefaultPsqlImage = "public.ecr.aws/docker/library/
 
 // Returns the image whose client dumps a server of this major version, or else loads dumps into it.
 std::string postgres_image(int server_version, bool dumps);
-// Returns the major version of the cluster's server, or nullopt if it has none at `host`.
-Task<Result<std::optional<int>>> find_postgres_version(aws::Client& client, std::string cluster, std::string host);
+
+struct ServerFacts {
+  int version = 0;  // the major one
+  uint64_t storage_bytes = 0;
+};
+// Returns nullopt if the cluster has no server at `host`.
+Task<Result<std::optional<ServerFacts>>> find_server_facts(aws::Client& client, std::string cluster, std::string host);
 
 // RDS changes the administrator's password every seven days, so the result is good for one step.
 Task<Result<DatabaseServer>> find_postgres(aws::Client& client, std::string cluster);

@@ -21,8 +21,13 @@ from polling import until
 ADMINISTRATOR = "postgresadmin"
 SHOP = """
 services:
-  web: {image: "shop:1", secrets: [db]}
+  web: {image: "shop:1", secrets: [db, host, port, user, password, database]}
 secrets:
+  host: {external: true, name: database_url.host}
+  port: {external: true, name: database_url.port}
+  user: {external: true, name: database_url.user}
+  password: {external: true, name: database_url.password}
+  database: {external: true, name: database_url.database}
   db: {external: true, name: database_url}
 """
 # Runs the psql of this machine in place of a container, against the test's server. Keeps each command and script.
@@ -151,9 +156,9 @@ class Databases(unittest.TestCase):
         entries = json.loads(self.apps("history", "-json", name))["entries"]
         return {each["action"]: each["identity"] for each in entries}
 
-    def deployed_url(self):
+    def deployed(self, key):
         with self.engine.lock:
-            name = self.engine.stacks["my-shop"]["secrets"]["db"]["name"]
+            name = self.engine.stacks["my-shop"]["secrets"][key]["name"]
             specs = [each["Spec"] for each in self.engine.objects["secrets"].values()]
         return base64.b64decode(next(each["Data"] for each in specs if each["Name"] == name)).decode()
 
@@ -180,6 +185,7 @@ class Databases(unittest.TestCase):
     def check_refusals(self):
         for verb in ("set", "remove"):
             self.assertIn("terrace manages", self.apps("secret", verb, "my-shop", "database_url", code=1, text="x"))
+        self.apps("secret", "set", "my-shop", "database_url.password", code=1, text="x")
         folder = self.cluster.directory / "with-file"
         folder.mkdir()
         compose = "services: {web: {image: a, secrets: [database_url]}}\nsecrets: {database_url: {file: url}}\n"
@@ -199,7 +205,9 @@ class Databases(unittest.TestCase):
         self.change_administrators_password("the-second-week")
         self.assertIn("The old password no longer works", self.rotate("my-shop"))
         second = self.url("my-shop")
-        self.assertEqual(self.deployed_url(), second)
+        self.assertEqual(self.deployed("db"), second)
+        parts = map(self.deployed, ("user", "password", "host", "port", "database"))
+        self.assertEqual("postgresql://{}:{}@{}:{}/{}".format(*parts), second.partition("?")[0])
         self.until("the history has the rotation and its sender", lambda: len(self.senders("my-shop")) == 2)
         self.assertEqual(self.senders("my-shop")["secret"], self.senders("my-shop")["deploy"])
         changes = "ALTER TABLE orders ADD note text; INSERT INTO orders DEFAULT VALUES; SELECT count(*) FROM orders"

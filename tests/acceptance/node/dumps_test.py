@@ -6,23 +6,14 @@ import unittest
 
 import data_scripts
 import missing
-from postgres_case import PostgresCase, prefix
+from postgres_case import VERSIONS, PostgresCase, prefix
 
-VERSIONS = (15, 16, 17, 18)
 PARTLY_LOADED, NOT_TRIED = 70, 71
 SCRATCH = "terrace_trial_1"
 ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, n int); INSERT INTO orders (n) VALUES (1);"
 
 
 class Dumps(PostgresCase):
-    def step(self, step: str, app: str = "shop", expect: int = 0, client: int = 0) -> list[str]:
-        """Uses the client of postgres_image(). Returns what the warnings are about."""
-        client = client or (self.version if step == "dump" else max(self.version, 17))
-        run = self.node.start(step, prefix(client), PGHOST="/shared", PGUSER=f"{app}_a", PGDATABASE=app)
-        self.output = run.communicate()[0]
-        self.assertEqual(run.returncode, expect, self.output)
-        return [line.rpartition(": ")[2][:-1] for line in self.output.splitlines() if line.startswith("Warning: ")]
-
     def load_over_later_data(self) -> list[str]:
         self.sql("UPDATE orders SET n = 2; CREATE TABLE later ()")
         warnings = self.step("load")
@@ -45,7 +36,7 @@ class Dumps(PostgresCase):
         self.step("dump")
         self.create("my-copy")
         for app in "shop", "my-copy":
-            self.assertEqual(self.step("load", app), [])
+            self.assertEqual(self.step("load", app), [] if app == "shop" else ["search_path"])
             self.sql("CREATE TABLE added AS SELECT 2 AS m", app=app)
             self.assertEqual(self.sql("SELECT n, m FROM orders, added", "reports", app), "1|2")
             self.sql("DROP OWNED BY reports", "admin", app)

@@ -11,16 +11,20 @@ import lzma
 import os
 import pathlib
 import random
+import re
+import shutil
 import subprocess
 import tempfile
 import unittest
 from collections.abc import Callable
+from unittest import mock
 
 import cluster
 import data_scripts
 import missing
 import reports
 import world
+from emulator.request import Request
 from postgres_case import PostgresCase, prefix
 
 RESTIC = (data_scripts.PROGRAMS / "restic").resolve()
@@ -35,6 +39,12 @@ END $f$; GRANT SELECT ON "My App".notes TO reports; CREATE TABLE files AS SELECT
     CREATE TABLE noise AS SELECT md5(n::text) FROM generate_series(1, 9000) AS n"""
 CONTENTS = """SELECT md5(body::text), lo_get(files.id), md5(prosrc), last_value, (SELECT count(*) FROM noise),
     to_regclass('present') FROM "My App".notes, files, pg_proc, "My App".notes_id_seq WHERE proname = 'twice'"""
+
+# Each call gives another key, which soon expires.
+CREDENTIALS = """#!/bin/sh
+end=$(date -u -d '3 seconds' +%FT%TZ)
+printf '{"Version": 1, "AccessKeyId": "AKIA%s", "SecretAccessKey": "s", "Expiration": "%s"}' $$ "$end"
+"""
 
 
 class Imports(PostgresCase, reports.Reports):
@@ -162,6 +172,47 @@ class Imports(PostgresCase, reports.Reports):
         self.sql("CREATE EXTENSION pageinspect", "admin", "source")
         self.assertEqual(self.load(self.dump("extension")), "connect")
         self.assertEqual(self.sql("SELECT *, to_regclass('noise') FROM present"), "1|")
+
+    def test_an_archive_that_is_cut_anywhere_is_refused_before_the_application_stops(self) -> None:
+        self.fill_source()
+        custom, tar = self.dump("custom", "--format=custom"), self.dump("tar", "--format=tar")
+        folder = self.dump("folder", "--format=directory", "--compress=0")
+        largest = max(folder.glob("[0-9]*"), key=lambda each: each.stat().st_size)
+        imported = self.node.root / "database/import"
+        for source, name in (custom, "dump.archive"), (tar, "dump.archive"), (largest, largest.name):
+            whole = source.read_bytes()
+            data_end = whole.index(b"restore.sql") if source == tar else len(whole) - 9
+            for length in (data_end * tenths // 10 for tenths in range(1, 11)):
+                with self.subTest(source.name, length=length):
+                    shutil.rmtree(imported, ignore_errors=True)
+                    shutil.copytree(folder, imported, ignore=None if source == largest else shutil.ignore_patterns("*"))
+                    (imported / name).write_bytes(whole[:length])
+                    self.step("connect", expect=1, IMPORTS="true")
+                    self.assertIn("can't be read", self.output)
+
+    def test_an_upload_outlasts_its_credentials_and_shows_its_errors(self) -> None:
+        proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        (program := self.folder / "credentials").write_text(CREDENTIALS)
+        (config := self.folder / "config").write_text(f"[default]\ncredential_process = sh {program}\n")
+        keys: list[str] = []
+
+        def refuse(_: int, request: Request) -> tuple[int, bytes] | None:
+            if request.method != "PUT" or "/data/" not in request.path:
+                return None
+            keys.extend(re.findall(r"AKIA\d+", request.headers["Authorization"]))
+            code = "BadDigest" if len(keys) == 1 else "ExpiredToken"
+            error = f"<Error><Code>{code}</Code><Message>{code}</Message></Error>".encode()
+            return (400, error) if keys[-1] == keys[0] else None
+
+        proxy.before = refuse
+        (uploads := self.folder / "uploads").mkdir()
+        (uploads / "photo").write_bytes(os.urandom(9999))
+        environment = {name: value for name, value in self.terrace.environment.items() if "ACCESS_KEY" not in name}
+        environment |= {"AWS_ENDPOINT_URL": proxy.endpoint, "AWS_CONFIG_FILE": str(config)}
+        with mock.patch.object(self.terrace, "environment", environment):
+            self.request("copy", uploads, "shop:uploads")
+        self.assertNotEqual(keys[-1], keys[0])
+        self.assertIn("BadDigest", self.said)
 
     def test_row_security_is_settled_before_the_application_stops(self) -> None:
         self.fill_source()

@@ -325,7 +325,8 @@ bool Life::follow(const std::string& advice) {
     const RestoreScope scope{.is_for_lost = words.back() == "-lost"};
     const auto named = std::ranges::find_first_of(backups, words, {}, &AppBackup::id);
     const auto wanted = scope.is_for_lost ? leader_.view().lost_volumes(words[3]) : std::set<std::string>();
-    restore(named != backups.end() ? *named : *app::default_backup(backups, wanted), words[3], scope);
+    restore(named != backups.end() ? *named : *app::default_backup(backups, wanted, scope.is_for_lost), words[3],
+            scope);
   } else if (words[3] == "create") {
     const std::set<std::string> volumes(words.begin() + 5, words.end());
     if (!leader_.records.contains(words[4])) return false;

@@ -457,6 +457,40 @@ TEST(DataJobs, ARestoreReplacesOnlyItsScope) {
   }
 }
 
+TEST(DataJobs, ALostPartComesFromTheNewestBackupUnlessARestoreHasReplacedIt) {
+  for (const std::string replaced : {"shop_data", kDatabasePart}) {
+    DataWorld world(1);
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    DataRequest request{.kind = DataJobKind::kRestore, .app = "shop", .source = source, .scope = {{replaced}}};
+    request.copies.emplace().push_back({"shop_data", source.parts.at(0).snapshot, "shop_data", "id"});
+    narrow_restore(request, volume_reports(world.view()));
+    const AppBackup newer = world.run(request, 0).backup;
+    std::vector<AppBackup>& backups = world.backups["shop"];
+    for (const std::string lost : {"shop_data", kDatabasePart})
+      EXPECT_EQ(default_backup(backups, {lost}, true)->id, lost == replaced ? source.id : newer.id);
+    EXPECT_EQ(world.view().backup_for(world.copy())->id, default_backup(backups, {"shop_data"}, true)->id);
+    EXPECT_EQ(default_backup(backups, {})->id, source.id);
+    backups.back().replaced.reset();  // as version 0.3 took it
+    EXPECT_EQ(default_backup(backups, {"shop_data"}, true)->id, source.id);
+  }
+}
+
+TEST(DataJobs, AllNodesOfABackupSaveTogetherOrItNamesTheLateOne) {
+  for (const bool is_in_time : {true, false}) {
+    DataWorld world(1);
+    world.ledger.copies.push_back({"shop", "shop_files", "i-b", CopyState::kInUse, "files", 1, "", {{"web", 1}}});
+    world.run_until(kSave, {{"1", {DataJobKind::kBackup, "shop", world.now}}});
+    DataJob& job = world.book.jobs.back();
+    std::vector<std::string> running;
+    for (const DataJob& each : at_running_steps(job)) running.push_back(each.step().instance);
+    EXPECT_THAT(running, ElementsAre("i-a", "i-b"));
+    EXPECT_GT(job.moment, world.now);
+    finish_step(world.view(), world.book, job, {.snapshot = "a", .is_in_time = true});
+    finish_step(world.view(), world.book, job, {.snapshot = "b", .is_in_time = is_in_time});
+    EXPECT_EQ(world.finish(0).backup.warnings.empty(), is_in_time);
+  }
+}
+
 TEST(DataJobs, ALoadOutsideOfATransactionHasReplacedData) {
   for (const StepEffect effect : {StepEffect::kNone, StepEffect::kPartial}) {
     DataWorld world(1);

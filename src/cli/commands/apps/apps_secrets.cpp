@@ -1,6 +1,8 @@
 // terrace apps secret, login and logout. Secrets and registry passwords are read from standard input, and never
 // printed.
 #include <fmt/format.h>
+#include "app/names.h"
+#include "app/stack_settings.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/encoding.h"
@@ -65,6 +67,9 @@ int set_secret_command(Context& context, const Arguments& arguments) {
   if (auto code = parse_names(context, flags, command, arguments)) return *code;
   const std::string &app = command.rest[0], &key = command.rest[1];
   return command.run(true, [&](Apps& apps) -> Result<int> {
+    if (!app::database_part(key).empty())
+      return cluster::refuse(key + " can't be set",
+                             fmt::format("It is always a part of the secret {}.", app::kDatabaseSecret));
     TRY(cluster::check_unmanaged(apps, app, key));
     const std::string value = TRY(read_value(context, fmt::format("Value of {}: ", key)));
     if (compose::has_reference(value)) apps.reporter.caution(compose::unfilled_reference_warning("The value"));

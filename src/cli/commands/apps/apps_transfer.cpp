@@ -42,7 +42,7 @@ int run_export(Context& context, const AppsCommand& command, const cluster::Impo
     const Result<DataJobReport> job = cluster::await_data_job(apps, {options.app, id}, command.timeout, {});
     if (!job.ok())
       return fail_with(Error::kOther, job.error().message, "Nothing was copied. Run the same command again.");
-    TRY(cluster::finish_export(apps, wanted, *job));
+    TRY(cluster::finish_export(directory, apps, wanted, *job));
     apps.reporter.event(
         {{"volume", wanted.volume.name}, {"folder", wanted.folder}, {"backup", job->backup}},
         fmt::format("{} has the files of {}, from the backup {}.", options.path, wanted.volume.name, job->backup));

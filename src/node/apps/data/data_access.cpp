@@ -10,6 +10,7 @@
 #include "compose/files.h"
 #include "docker/labels.h"
 #include "node/apps/data/scratch_databases.h"
+#include "node/database/database_url.h"
 #include "node/database/postgres.h"
 
 namespace terrace::node {
@@ -66,13 +67,15 @@ Task<Result<RunAccess>> DataAccess::database_access(DataJob job) {
     login->identity = "trial " + job.id;
   }
   RunAccess access{settings_.psql_image, login->variables};
-  if (access.image.empty()) {
-    const std::string host = login->variables.at("PGHOST");
-    const Result<std::optional<int>> found = co_await find_postgres_version(client_, settings_.cluster, host);
-    if (!found.ok()) co_return access_error(found.error());
-    const std::optional<int>& version = *found;
-    access.image = version ? postgres_image(*version, job.step().kind == DataStep::kDump) : kDefaultPsqlImage;
-  }
+  const DataStep::Kind kind = job.step().kind;
+  const std::string host = login->variables.at("PGHOST");
+  const Result<std::optional<ServerFacts>> found = co_await find_server_facts(client_, settings_.cluster, host);
+  if (!found.ok()) co_return access_error(found.error());
+  const std::optional<ServerFacts>& server = *found;
+  if (access.image.empty())
+    access.image = server ? postgres_image(server->version, kind == DataStep::kDump) : kDefaultPsqlImage;
+  if (server && (kind == DataStep::kConnect || kind == DataStep::kLoad))
+    access.environment["STORAGE_BYTES"] = std::to_string(server->storage_bytes);
   co_return co_await with_password(access, login->identity, login->password);
 }
 

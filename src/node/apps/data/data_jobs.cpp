@@ -37,6 +37,7 @@ constexpr int64_t kHandoverTimeoutSeconds = 1800;  // of a copy for which the se
 constexpr int64_t kRestartTimeoutSeconds = 600;
 constexpr int64_t kRestartGraceSeconds = 60;  // for a service that reports an error
 constexpr int64_t kSteadySeconds = 10;        // a task that crashes also runs for a moment
+constexpr int64_t kMomentDelaySeconds = 15;   // for all nodes of a backup to start their runs
 constexpr int64_t kCleanupRetrySeconds = 300;
 constexpr size_t kNodesPerAutomaticJob = 4;
 constexpr size_t kDeadRunsKept = 20;
@@ -140,13 +141,25 @@ void add_job(const DataView& view, DataBook& book, const std::string& id, const 
   if (!job.error.empty()) end_job(view, book, job);
 }
 
-void name_backup(const DataView& view, BackupState& state, DataJob& job) {
+std::set<std::string> replaced_parts(const DataSteps& steps) {
+  std::set<std::string> parts;
+  for (const DataStep& step : steps) {
+    if (step.kind == Kind::kSwap) parts.insert(step.volumes.begin(), step.volumes.end());
+    if (step.kind == Kind::kLoad) parts.insert(kDatabasePart);
+  }
+  return parts;
+}
+
+void name_backup(const DataView& view, BackupState& state, DataJob& job, const DataSteps& steps) {
   AppBackup& backup = job.backup;
   backup.id = fmt::format("{:%Y%m%d-%H%M%S}-{}", fmt::gmtime(view.now), job.id.substr(0, 4));
   backup.app = job.request.app;
   backup.time = view.now;
   backup.kind = job.is_automatic ? BackupKind::kScheduled : BackupKind::kManual;
-  if (job.request.kind == DataJobKind::kRestore) backup.kind = BackupKind::kBeforeRestore;
+  if (job.request.kind == DataJobKind::kRestore) {
+    backup.kind = BackupKind::kBeforeRestore;
+    backup.replaced = replaced_parts(steps);
+  }
   if (view.records.contains(backup.app)) backup.version = view.records.at(backup.app).target.version;
   if (const ListedApp* listed = view.stacks.find(backup.app)) backup.images = listed->repository;
   backup.key = state.key;
@@ -158,7 +171,7 @@ Result<DataSteps> backup_steps(const DataView& view, DataJob& job) {
   const std::string why = fmt::format("the lost data of {} must be restored first", fmt::join(lost, ", "));
   // As after "terrace down": what it has now is not its data.
   if (!lost.empty() && !view.is_deployed(job.request.app)) return Failure{why};
-  DataSteps steps = TRY(plan_backup(view, job.request.app));
+  DataSteps steps = TRY(plan_backup(view, job.request.app, true));
   if (!lost.empty()) add_error(job, why);
   job.backup.missing = lost;
   return steps;
@@ -246,6 +259,19 @@ BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult
   return part;
 }
 
+// A backup of a running application on several nodes says which of them did not pause briefly, or not with the others.
+void warn_of_moment(DataJob& job, const StepResult& result) {
+  if (std::ranges::count(job.steps, Kind::kWarmUp, &DataStep::kind) == 0) return;
+  const DataStep& step = job.step();
+  if (result.lacks_snapshot)
+    job.warnings.push_back(fmt::format("{} took no snapshot, so its tasks were paused for up to {} seconds.",
+                                       step.instance, result.pause));
+  if (result.is_in_time) return;
+  job.warnings.push_back(job.backup.warnings.emplace_back(
+      fmt::format("{} did not pause together with the other nodes, so this backup has {} from another moment.",
+                  step.instance, fmt::join(step.volumes, ", "))));
+}
+
 void note_result(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
   const DataStep& step = job.step();
   BackupState& state = book.apps[job.request.app];
@@ -253,7 +279,11 @@ void note_result(const DataView& view, DataBook& book, DataJob& job, const StepR
     if (std::exchange(state.key, result.key) != result.key) state.check = state.prune = {view.now};
     job.backup.is_sealed = result.is_sealed;
   }
-  if (step.kind == Kind::kSave) job.backup.parts.push_back(saved_part(view, job, result));
+  if (step.kind == Kind::kWarmUp) job.moment = view.now + kMomentDelaySeconds;
+  if (step.kind == Kind::kSave) {
+    job.backup.parts.push_back(saved_part(view, job, result));
+    warn_of_moment(job, result);
+  }
   if (step.kind == Kind::kDump) {
     job.backup.database = {.snapshot = "", .identity = result.identity};
     job.backup.warnings = result.warnings;
@@ -299,8 +329,9 @@ DataSteps steps_after_failure(const DataView& view, const DataJob& job) {
   for (size_t i = 0; i <= job.next; ++i) {
     const DataStep& done = job.steps[i];
     if (done.kind == Kind::kCreate && !job.has_replaced) steps.push_back({Kind::kRemove});
-    if (done.kind == Kind::kFetch || done.kind == Kind::kFetchDump)
-      steps.push_back({Kind::kDiscard, done.instance, done.volumes});
+    const DataStep discard{Kind::kDiscard, done.instance, done.volumes};
+    if ((done.kind == Kind::kFetch || done.kind == Kind::kFetchDump) && std::ranges::count(steps, discard) == 0)
+      steps.push_back(discard);
   }
   return steps;
 }
@@ -470,7 +501,7 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
   if (!more.ok() && awaits_node(view, job, more.error())) return;
   if (!more.ok()) return fail_step(view, book, job, more.error().message);
   for (const DataStep& step : *more) {
-    if (step.kind == Kind::kRecord) name_backup(view, state, job);
+    if (step.kind == Kind::kRecord) name_backup(view, state, job, *more);
     if (step.kind == Kind::kSave || step.kind == Kind::kCopyOut) state.doomed.insert(kDraftTag);
     job.steps.push_back(step);
   }
@@ -481,7 +512,7 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (job.is_cancelling) return give_up(view, book, job);
   const bool is_lost = effect == StepEffect::kUnknown;
   const Kind kind = job.step().kind;
-  if (kind == Kind::kDiscard || kind == Kind::kRemove) return go_on(view, book, job);
+  if (kind == Kind::kDiscard || kind == Kind::kRemove || kind == Kind::kWarmUp) return go_on(view, book, job);
   // PostgreSQL has rolled it back.
   if (kind == Kind::kLoad && !is_lost && effect != StepEffect::kPartial && job.attempt == 0) job.has_replaced = false;
   const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !(is_move(job) && job.holds);
@@ -546,6 +577,17 @@ Run run_of(const DataJob& job) {
   return run;
 }
 
+std::vector<DataJob> at_running_steps(const DataJob& job) {
+  std::vector<DataJob> all = {job};
+  if (job.moment == 0 || job.step().kind != Kind::kSave) return all;
+  for (size_t i = job.next + 1; i < job.steps.size() && job.steps[i].kind == Kind::kSave; ++i) {
+    all.push_back(job);
+    all.back().next = i;
+    all.back().attempt = 0;
+  }
+  return all;
+}
+
 bool are_tasks_stopped(const DataView& view, const DataJob& job) {
   if (job.stopped.empty()) return true;
   std::set<std::string> ids;
@@ -572,7 +614,8 @@ Result<bool> may_run(const DataView& view, const DataJob& job) {
   TRY(check_overwritten(view, job));
   if (view.is_ready(instance))
     return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
-  const bool is_urgent = (is_move(job) && job.holds) || job.step().kind == Kind::kDiscard;
+  const bool is_urgent =
+      (is_move(job) && job.holds) || job.step().kind == Kind::kDiscard || job.step().kind == Kind::kWarmUp;
   if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && view.node_of(instance) != nullptr)))
     return false;
   return Failure{fmt::format("the node is {}", view.node_of(instance) == nullptr ? "gone" : "not ready")};

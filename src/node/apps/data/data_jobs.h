@@ -26,6 +26,8 @@ struct StepResult {
   std::string identity = {};  // of the dumped database
   std::vector<std::string> warnings = {};
   bool has_snapshots = false;  // see BackupPart
+  bool lacks_snapshot = false;
+  bool is_in_time = false;  // the node was paused at DataJob::moment
 };
 
 // What a failed step has done. With kNotBegun, its failure says nothing about the data either.
@@ -65,6 +67,8 @@ bool may_hold(const DataView& view, const DataBook& book, const DataJob& job);
 
 // Returns the run of the job's present step.
 Run run_of(const DataJob& job);
+// Returns the job as it is, and as it will be at each later step whose run begins now: a backup's nodes save together.
+std::vector<DataJob> at_running_steps(const DataJob& job);
 // Returns whether all tasks have ended that must not run during the job's present step.
 bool are_tasks_stopped(const DataView& view, const DataJob& job);
 // Returns whether the present step, a run, may begin. Fails if its node is not worth waiting for.

@@ -47,8 +47,10 @@ std::optional<std::vector<Run>> DataKeeper::wanted_runs() const {
   std::vector<Run> runs;
   for (const DataJob& job : book_.value().jobs) {
     if (!job.is_active() || !job.step().is_run() || job.is_cancelling) continue;
-    const Result<bool> may = may_run(view(), job);
-    if (booked_run(job) != nullptr || (may.ok() && *may)) runs.push_back(run_of(job));
+    for (const DataJob& each : at_running_steps(job)) {
+      const Result<bool> may = may_run(view(), each);
+      if (booked_run(each) != nullptr || (may.ok() && *may)) runs.push_back(run_of(each));
+    }
   }
   return runs;
 }
@@ -67,8 +69,10 @@ std::set<std::string> DataKeeper::held_apps() const {
 
 Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
   if (!is_loaded() || !parts_.stacks.was_read()) co_return Failure{std::string("the jobs are not known yet")};
-  const DataJob* job = active_job(book_.value(), run.app);
-  if (job == nullptr || run_of(*job).id != run.id) co_return fail_with(Error::kRefused, "its job no longer needs it");
+  const DataJob* active = active_job(book_.value(), run.app);
+  const std::vector<DataJob> running = active == nullptr ? std::vector<DataJob>() : at_running_steps(*active);
+  const auto job = std::ranges::find(running, run.id, [](const DataJob& each) { return run_of(each).id; });
+  if (job == running.end()) co_return fail_with(Error::kRefused, "its job no longer needs it");
   const auto state = book_.value().apps.find(run.app);
   const std::string key = state == book_.value().apps.end() ? "" : state->second.key;
   const std::string instance = job->step().instance;

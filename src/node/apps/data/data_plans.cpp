@@ -97,14 +97,18 @@ DataSteps plan_claim(const DataView& view, const std::string& instance, const Na
   return steps;
 }
 
-Result<DataSteps> plan_backup(const DataView& view, const std::string& app) {
+Result<DataSteps> plan_backup(const DataView& view, const std::string& app, bool is_running) {
   DataSteps steps;
   // First, so that the files exist to which its rows refer.
   if (view.has_database(app)) {
     const std::string instance = TRY(any_node(view));
     steps = {{DataStep::kDump, instance}, {DataStep::kSaveDump, instance}};
   }
-  for (const auto& [instance, volumes] : view.saved_volumes(app)) steps.push_back({DataStep::kSave, instance, volumes});
+  const NodeVolumes saved = view.saved_volumes(app);
+  if (is_running && saved.size() > 1) {
+    for (const auto& [instance, volumes] : saved) steps.push_back({DataStep::kWarmUp, instance, volumes});
+  }
+  for (const auto& [instance, volumes] : saved) steps.push_back({DataStep::kSave, instance, volumes});
   steps.push_back({DataStep::kRecord});
   return steps;
 }

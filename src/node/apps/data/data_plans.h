@@ -15,8 +15,8 @@ using DataSteps = std::vector<DataStep>;
 // The code of the errors that end when a node has booted or joined.
 inline constexpr Error::Code kLacksNode = Error::kNotFound;
 
-// Leaves out the volumes that are lost.
-Result<DataSteps> plan_backup(const DataView& view, const std::string& app);
+// Leaves out the volumes that are lost. The nodes of an application that is running pause together.
+Result<DataSteps> plan_backup(const DataView& view, const std::string& app, bool is_running);
 // Everything after the application is held. Nothing is replaced before the whole backup has been fetched.
 Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request);
 // If no node fits all groups on the instance, it moves the first.

@@ -8,7 +8,6 @@
 
 #include "app/backups/restored_copies.h"
 #include "base/embedded.h"
-#include "base/encoding.h"
 #include "base/text.h"
 #include "base/try.h"
 #include "docker/labels.h"
@@ -50,7 +49,7 @@ Json data_mounts_of(const DataView& view, const DataJob& job) {
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
   if (step.volumes.empty() && step.kind != DataStep::kCheck && step.kind != DataStep::kForget)
     mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
-  if (step.kind == DataStep::kSave)
+  if (step.kind == DataStep::kSave || step.kind == DataStep::kWarmUp)
     mounts.push_back({{"Type", "volume"},
                       {"Source", kDumpVolumePrefix + job.request.app + kSnapshotVolumeSuffix},
                       {"Target", "/snapshot"}});
@@ -82,7 +81,9 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       return {{"UNKNOWN", fmt::format("{}", fmt::join(step.volumes, " "))}};
     case DataStep::kSave:
     case DataStep::kSaveDump:
-      return {{"TAG", job.backup.id}, {"MAX_PAUSE", std::to_string(view.stacks.backups.value().max_pause)}};
+      return {{"TAG", job.backup.id},
+              {"MAX_PAUSE", std::to_string(view.stacks.backups.value().max_pause)},
+              {"MOMENT", job.moment == 0 ? "" : std::to_string(job.moment)}};
     case DataStep::kCopyOut:
     case DataStep::kCopyIn:
       // After a failed attempt, nobody knows what the node has.
@@ -90,9 +91,9 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
               {"PREVIOUS", job.attempt == 0 ? job.previous_snapshot : ""},
               {"SINCE", job.copied_since == 0 ? "" : std::to_string(job.copied_since)}};
     case DataStep::kFetchDump:
-      if (job.request.kind != DataJobKind::kCheck) return {{"SNAPSHOT", step.snapshot}};
       return {{"SNAPSHOT", step.snapshot},
-              {"TRIAL_BYTES", std::to_string(job.request.source.value().database.value().bytes)}};
+              {job.request.kind == DataJobKind::kCheck ? "TRIAL_BYTES" : "DUMP_BYTES",
+               std::to_string(job.request.source.value().database.value().bytes)}};
     case DataStep::kFetch:
       for (const std::string& volume : step.volumes) {
         const auto copy = std::ranges::find(step.copies, volume, &RestoredCopy::name);
@@ -152,10 +153,13 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
 // restic and PostgreSQL print the cause first, and a summary or advice last.
 std::string cause_in(const std::vector<LogLine>& lines, const std::string& otherwise) {
   static const RE2 kFullDisk("(?i)no space left on device"), kError(R"((?i)(?:^|: )(?:fatal|error)\b[:\s]*(.*))");
+  static const RE2 kOfServer("(ERROR|FATAL|PANIC):  ");
   std::vector<std::string> causes;
   for (const LogLine& line : lines) {
     std::string cause;
-    if (RE2::PartialMatch(line.text, kFullDisk)) return "the node's disk is full";
+    if (RE2::PartialMatch(line.text, kFullDisk))
+      return RE2::PartialMatch(line.text, kOfServer) ? "the database server's disk is full. Raise rds_storage_gib"
+                                                     : "the node's disk is full";
     if (RE2::PartialMatch(line.text, kError, &cause) || line.text.find("invalid data") != std::string::npos ||
         line.text.starts_with("ignoring error") || line.text.starts_with("pack "))
       causes.push_back(one_line(cause.empty() ? line.text : cause));
@@ -183,26 +187,12 @@ std::string data_script(std::string_view name) {
 
 bool needs_repository(DataStep::Kind kind) {
   using enum DataStep::Kind;
-  return std::ranges::count(std::array{kSaveDump, kSave, kCopyOut, kCopyIn, kFetch, kFetchDump, kCheck, kForget},
-                            kind) > 0;
+  return std::ranges::count(
+             std::array{kSaveDump, kWarmUp, kSave, kCopyOut, kCopyIn, kFetch, kFetchDump, kCheck, kForget}, kind) > 0;
 }
 
 bool needs_database(DataStep::Kind kind) {
   return kind == DataStep::kConnect || kind == DataStep::kDump || kind == DataStep::kLoad || kind == DataStep::kTrial;
-}
-
-Result<std::map<std::string, std::string>> libpq_variables(const std::string& url) {
-  static const RE2 kUrl(R"(postgres(?:ql)?://([^:@/]+):([^@/]*)@([\w.-]+)(?::(\d+))?/([^?]+)(?:\?.*)?)");
-  std::string user, password, host, port, database;
-  if (!RE2::FullMatch(url, kUrl, &user, &password, &host, &port, &database))
-    return Failure{std::string("the secret database_url is not of the form postgres://USER:PASSWORD@HOST/DATABASE")};
-  return std::map<std::string, std::string>{{"PGUSER", percent_decode(user)},
-                                            {"PGPASSWORD", percent_decode(password)},
-                                            {"PGHOST", host},
-                                            {"PGPORT", port.empty() ? "5432" : port},
-                                            {"PGDATABASE", percent_decode(database)},
-                                            {"PGSSLMODE", "require"},
-                                            {"PGCONNECT_TIMEOUT", "20"}};
 }
 
 std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs) {
@@ -258,6 +248,8 @@ Result<StepResult> read_run_output(const DataStep& step, const Run& run, const s
     return Failure{std::string("its result can't be read from the node")};
   result.bytes <<= 10U;
   result.has_snapshots = std::ranges::count(lines, "disk snapshots=1", &LogLine::text) > 0;
+  result.lacks_snapshot = std::ranges::count(lines, "no snapshot", &LogLine::text) > 0;
+  result.is_in_time = std::ranges::count(lines, "in time=1", &LogLine::text) > 0;
   return result;
 }
 

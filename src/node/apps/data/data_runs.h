@@ -30,9 +30,6 @@ struct RunAccess {
 bool needs_repository(DataStep::Kind kind);
 bool needs_database(DataStep::Kind kind);
 
-// Splits a database's URL into libpq's variables. The password is under PGPASSWORD.
-Result<std::map<std::string, std::string>> libpq_variables(const std::string& url);
-
 // Returns `image`, or its second source if `image` is the last of the two that `instance` has failed to pull. So a
 // step that is repeated takes the other registry, and the node's later steps stay with it.
 std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs);

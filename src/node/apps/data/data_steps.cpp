@@ -170,8 +170,10 @@ bool DataKeeper::has_stopped(const DataJob& job) const {
   const DataStep& step = job.step();
   if (!step.is_run())
     return step.kind != DataStep::kRecord && step.kind != DataStep::kExpire && step.kind != DataStep::kOpenTrial;
-  const Run* run = booked_run(job);
-  return run == nullptr || (!run->is_active() && !live_runs(parts_.observed.docker()).contains(run->name()));
+  return std::ranges::all_of(at_running_steps(job), [&](const DataJob& each) {
+    const Run* run = booked_run(each);
+    return run == nullptr || (!run->is_active() && !live_runs(parts_.observed.docker()).contains(run->name()));
+  });
 }
 
 Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying) {

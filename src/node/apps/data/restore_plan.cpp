@@ -222,18 +222,19 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   }
   const std::string loader = source.database ? TRY(any_node(view)) : "";
   const DataStep fetch_dump{DataStep::kFetchDump, loader, {}, source.database.value_or(BackupPart()).snapshot};
-  // An operator's dump is read once while the application still runs.
-  if (source.database && request.imported) steps.push_back(fetch_dump);
-  if (source.database) steps.push_back({DataStep::kConnect, loader});
+  // The dump is read once while the application still runs.
+  if (source.database) steps.insert(steps.end(), {fetch_dump, {DataStep::kConnect, loader}});
   steps.push_back({DataStep::kStop});
   const auto has_files = [&](const VolumeCopy& copy) {
     return copy.belongs_to(app) && copy.is_live() && !copy.is_empty;
   };
   const bool has_data = std::ranges::any_of(view.ledger.copies, has_files) || view.has_database(app);
-  if (has_data && !request.skips_backup) std::ranges::copy(TRY(plan_backup(view, app)), std::back_inserter(steps));
+  const bool backs_up = has_data && !request.skips_backup;
+  if (backs_up) std::ranges::copy(TRY(plan_backup(view, app, false)), std::back_inserter(steps));
   add_as(steps, fetches, DataStep::kFetch);
+  // That backup's dump takes the place of this one, so that a node needs room for only one.
+  if (source.database && !request.imported && backs_up) steps.push_back(fetch_dump);
   // The database goes first: it can still refuse.
-  if (source.database && !request.imported) steps.push_back(fetch_dump);
   if (source.database) steps.push_back({DataStep::kLoad, loader});
   add_as(steps, fetches, DataStep::kSwitch);
   add_as(steps, fetches, DataStep::kSwap);

@@ -25,9 +25,10 @@ std::string step_text(const DataJob& job) {
       {Kind::kCloseTrial, "Dropping the scratch database"},
       {Kind::kPull, "Pulling the image of {service} on {node}"},
       {Kind::kClaim, "Creating {volumes} on {node}"},
-      {Kind::kConnect, "Connecting to the database from {node}"},
+      {Kind::kConnect, "Checking the dump and the database on {node}"},
       {Kind::kDump, "Dumping the database on {node}"},
       {Kind::kSaveDump, "Saving the dump on {node}"},
+      {Kind::kWarmUp, "Getting ready to save {volumes} on {node}"},
       {Kind::kSave, "Saving {volumes} on {node}"},
       {Kind::kCopyOut, "Copying {volumes} from {node}"},
       {Kind::kCopyIn, "Copying {volumes} to {node}"},
@@ -42,8 +43,6 @@ std::string step_text(const DataJob& job) {
       {Kind::kForget, "Pruning the repository on {node}"},
       {Kind::kOther, "Taking a step of a later version"}};
   const DataStep& step = job.step();
-  if (step.kind == Kind::kConnect && job.request.imported)
-    return "Checking the dump and the database on " + step.instance;
   return fmt::format(
       fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
       fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));

@@ -10,12 +10,14 @@
 #include "app/volumes/copies.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "base/try.h"
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "docker/placement.h"
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/tasks/endings.h"
+#include "node/database/database_url.h"
 
 namespace terrace::node {
 
@@ -76,7 +78,10 @@ Task<Result<std::string, DeploymentError>> AppDeployment::secret_value(std::stri
   if (!read.ok()) co_return Failure{retryable(read.error().message)};
   if (!*read || (*read)->version != secret.version)
     co_return Failure{DeploymentError{"this version's value of the secret " + secret.parameter + " was removed"}};
-  co_return std::move((*read)->value);
+  if (secret.part.empty()) co_return std::move((*read)->value);
+  const Result<std::map<std::string, std::string>> variables = libpq_variables((*read)->value);
+  if (!variables.ok()) co_return Failure{DeploymentError{variables.error().message}};
+  co_return variables->at("PG" + ascii_upper(secret.part));
 }
 
 Task<Status<DeploymentError>> AppDeployment::fill_in_variables(std::string app, Rendering& rendering) {

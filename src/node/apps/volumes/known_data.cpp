@@ -18,13 +18,15 @@ Obstacle unknown_backups(const std::string& volume) {
 
 Obstacle backed_up_data(const VolumeCopy& copy, const AppBackup& backup, const std::string& fate) {
   const bool is_own = backup.app == copy.app;
+  const bool is_for_lost = is_own && copy.is_lost(), was_replaced = backup.was_replaced(copy.name);
   // A restore takes such a backup only by its ID.
-  const std::string id = backup.kind == BackupKind::kBeforeRestore ? " " + backup.id : "";
-  return {Obstacle::kMissingData,
-          fmt::format("{} {}, and the backup {}{} has {}", copy.name, fate, backup.id,
-                      is_own ? "" : " of " + backup.app, id.empty() ? "its data" : "the data that a restore replaced"),
-          {copy.name},
-          "terrace apps restore " + backup.app + id + (is_own && copy.is_lost() ? " -lost" : "")};
+  const bool needs_id = is_for_lost ? was_replaced : backup.kind == BackupKind::kBeforeRestore;
+  return {
+      Obstacle::kMissingData,
+      fmt::format("{} {}, and the backup {}{} has {}", copy.name, fate, backup.id, is_own ? "" : " of " + backup.app,
+                  was_replaced ? "the data that a restore replaced" : "its data"),
+      {copy.name},
+      "terrace apps restore " + backup.app + (needs_id ? " " + backup.id : "") + (is_for_lost ? " -lost" : "")};
 }
 
 // A partial backup may lack the first copy of a volume, and have another.

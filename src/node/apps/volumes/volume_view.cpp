@@ -61,14 +61,14 @@ const AppBackup* VolumeView::backup_for(const VolumeCopy& copy) const {
   if (backups == nullptr) return newest;
   // Applications can share a volume, or hand it on. A backup before a restore has what the operator wanted to replace.
   const auto rank = [&](const AppBackup& each) {
-    return std::tuple(each.app == copy.app, each.kind != BackupKind::kBeforeRestore, each.time);
+    return std::tuple(each.app == copy.app, !each.was_replaced(copy.name), each.time);
   };
   for (const auto& [app, all] : *backups) {
     for (const AppBackup& backup : std::views::reverse(all)) {
       const std::vector<BackedUpCopy> saved = copies_in(backup, copy.name);
       if (std::ranges::count(saved, copy.number, &BackedUpCopy::number) == 0) continue;
       if (newest == nullptr || rank(*newest) < rank(backup)) newest = &backup;
-      if (backup.kind != BackupKind::kBeforeRestore) break;
+      if (!backup.was_replaced(copy.name)) break;
     }
   }
   return newest;

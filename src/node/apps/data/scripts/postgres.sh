@@ -1,5 +1,6 @@
 #!/bin/sh
 # postgres.sh STEP: the runs that dump a database into /database, or load it from there. PGHOST and the like name it.
+# STORAGE_BYTES is the size of the server's disk, if that is known.
 # The swarm leader reads the lines that begin with "Warning:", and the last one.
 set -eu
 exec 2>&1
@@ -24,6 +25,24 @@ fail() {
 
 sql() {
   psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=on "$@"
+}
+
+# Gives all sessions settings that a dump and a load work with, whatever those of the database and its roles are.
+# An older server lacks some of them, and a connection pool may refuse all.
+pin_settings() {
+  pinned='-c default_transaction_read_only=off -c synchronous_commit=on -c exit_on_error=off -c statement_timeout=0'
+  pinned="$pinned -c lock_timeout=0 -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0"
+  pinned="$pinned -c tcp_user_timeout=0 -c local_preload_libraries= -c search_path=public -c client_min_messages=notice"
+  pinned="$pinned -c standard_conforming_strings=on -c quote_all_identifiers=off -c array_nulls=on"
+  pinned="$pinned -c transform_null_equals=off -c max_parallel_workers=0" # workers start with the database's settings
+  newer='-c restrict_nonsystem_relation_kind='
+  export PGOPTIONS
+  for PGOPTIONS in "$pinned $newer -c transaction_timeout=0" "$pinned $newer" "$pinned" ''; do
+    sql </dev/null 2>/tmp/errors && break
+    grep -q 'parameter' /tmp/errors || return 0 # the step fails with this cause
+  done
+  PGCLIENTENCODING=$(sql --command='SHOW server_encoding') || return 0
+  export PGCLIENTENCODING
 }
 
 # Runs a query that may use these tables. "Foreign" is what another role owns, such as the administrator.
@@ -116,6 +135,11 @@ dump() {
   echo "result identity=$identity"
 }
 
+# read_archive OPTION...: pg_restore can loop for ever on a damaged archive.
+read_archive() {
+  timeout -s KILL "$((300 + $(du -sk "$archive" | cut -f 1) / 200))" pg_restore "$@" "$archive"
+}
+
 # Divides the dump's entries into /tmp/objects and /tmp/grants. Leaves out what is foreign, and stays as it is.
 choose_entries() {
   query "SELECT DISTINCT pg_get_userbyid(owner) FROM foreign_objects WHERE oid NOT IN (TABLE in_extensions)" \
@@ -127,7 +151,7 @@ choose_entries() {
   for list in objects grants kept left; do : >/tmp/$list; done
   [ -z "$script" ] || return 0
   [ -z "${IMPORTS:-}" ] || : >/tmp/owners # its roles are those of another server
-  pg_restore --create --list --verbose "$archive" >/tmp/entries
+  read_archive --create --list --verbose >/tmp/entries
   # An entry is "ID; OID OID TYPE SCHEMA NAME OWNER". A comment with the IDs that it depends on may follow.
   awk -F '[ ]' -v imports="${IMPORTS:-}" 'FILENAME == "/tmp/owners" { is_foreign[$0] = 1; next }
     FILENAME == "/tmp/schemas" { stays["SCHEMA - " $0] = stays["COMMENT - SCHEMA " $0] = 1; next }
@@ -165,7 +189,7 @@ read_dump() {
   if [ -n "$script" ]; then
     cat "$script" && echo "${2:+COMMIT;}"
   else
-    pg_restore --no-owner --no-tablespaces --file=- --use-list "$@" "$archive"
+    pg_restore --no-owner --no-tablespaces --file=- --use-list "$@" "$archive" # as slow as the server
   fi
 }
 
@@ -204,17 +228,46 @@ replace_objects() {
   [ -e /tmp/read ]
 }
 
-# A grant may name a role that this server lacks, so an error here is only a warning.
+# Prints each setting of the database in one line.
+settings() {
+  sql --command="SELECT split_part(setting, '=', 1) || ' ' || md5(setting) FROM pg_db_role_setting,
+    unnest(setconfig) AS setting WHERE setrole = 0
+      AND setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())"
+}
+
+# Prints the SQL that gives the database the archive's settings. A value may have line breaks. An import leaves out
+# those that stop writes, or name something of the other server.
+dumped_settings() {
+  grep '^[0-9; ]* DATABASE ' /tmp/entries >/tmp/settings
+  read_archive --create --use-list=/tmp/settings --file=- | awk -v imports="${IMPORTS:-}" '
+    BEGIN { foreign = "^(default_transaction_read_only|role|session_authorization|.*_libraries|.*_tablespaces?)$" }
+    !is_open && sub(/^ALTER DATABASE ("([^"]|"")*"|[^ "]*) SET /, "") {
+      is_open = 1; quotes = 0; name = $1; gsub(/"/, "", name)
+      is_kept = !imports || name !~ foreign
+      if (!is_kept) print "the setting " name >>"/tmp/left"
+      $0 = "ALTER DATABASE :\"DBNAME\" SET " $0
+    }
+    is_open { if (is_kept) print; quotes += gsub(/\047/, "&"); is_open = quotes % 2 }'
+}
+
+# A grant may name a role that this server lacks, so an error here is only a warning. A backup replaces all settings.
+# An import adds its own, and leaves the database writable.
 restore_grants_and_settings() {
+  settings >/tmp/before
   {
-    script_of /tmp/grants | sed 's/^\(ALTER DEFAULT PRIVILEGES\) FOR ROLE [^ ]*/\1/'
-    echo 'ALTER DATABASE :"DBNAME" RESET ALL;'
-    grep '^[0-9; ]* DATABASE ' /tmp/entries >/tmp/settings
-    pg_restore --create --use-list=/tmp/settings --file=- "$archive" |
-      sed -n 's/^ALTER DATABASE [^ ]* SET /ALTER DATABASE :"DBNAME" SET /p'
+    [ -n "$script" ] || script_of /tmp/grants | sed 's/^\(ALTER DEFAULT PRIVILEGES\) FOR ROLE [^ ]*/\1/'
+    [ -n "${IMPORTS:-}" ] || echo 'ALTER DATABASE :"DBNAME" RESET ALL;'
+    echo 'ALTER DATABASE :"DBNAME" RESET default_transaction_read_only;'
+    [ -n "$script" ] || dumped_settings
   } | sql --output=/dev/null --set=ON_ERROR_STOP=off >/tmp/loaded 2>&1
   sed -En 's/.*(ERROR|FATAL|error): *//p' /tmp/loaded | sort -u >/tmp/found
   warn "Not all grants and settings of the database were restored" /tmp/found
+  # Only the names: a value may be a secret.
+  settings | sort - /tmp/before | uniq -u | cut -d ' ' -f 1 | uniq | awk '{ printf "%s%s", (NR > 1 ? ", " : ""), $0 }' \
+    >/tmp/found
+  [ ! -s /tmp/found ] || echo "Warning: These settings of the database have changed: $(cat /tmp/found)."
+  [ "$(PGOPTIONS='' sql --command='SHOW default_transaction_read_only' 2>/dev/null)" != on ] ||
+    echo "Warning: The application can't write, because its database or login has default_transaction_read_only."
 }
 
 refuse_dependents() {
@@ -230,11 +283,12 @@ extensions() {
 }
 
 try_extensions() {
-  extensions | sed 's/"/""/g; s/.*/BEGIN; CREATE EXTENSION IF NOT EXISTS "&" CASCADE; ROLLBACK;/' | sql
+  begin='BEGIN; SET LOCAL client_min_messages = error; CREATE SCHEMA IF NOT EXISTS public;'
+  extensions | sed 's/"/""/g; s/.*/'"$begin"' CREATE EXTENSION IF NOT EXISTS "&" CASCADE; ROLLBACK;/' | sql
 }
 
 check_row_security() {
-  if [ -n "$script" ]; then cat "$script"; else pg_restore --schema-only --file=- "$archive"; fi |
+  if [ -n "$script" ]; then cat "$script"; else read_archive --schema-only --file=-; fi |
     sed -n '/^COPY .* FROM stdin;$/,/^\\\.$/d; /^ALTER TABLE /p; /^CREATE POLICY /p' >/tmp/statements
   sed -n 's/^ALTER TABLE \(ONLY \)*\(.*\) FORCE ROW LEVEL SECURITY;$/\2/p' /tmp/statements >/tmp/hidden
   [ ! -s /tmp/hidden ] || require_bypass /tmp/hidden
@@ -246,17 +300,115 @@ check_row_security() {
     fail "the administrator must first create these roles, which the dump's policies name: $(some_of /tmp/found)"
 }
 
-# Finds what it can before the application is stopped.
-connect() {
+# Reads a dump's SQL. Prints the bytes that its rows and indexes may take, how many tables have rows to copy, and how
+# many lists of rows end. PostgreSQL compresses a long row.
+measure() {
+  awk 'in_rows && $0 == "\\." { in_rows = 0; ends++; rows[table] = NR - first; next }
+    { size = length($0); bytes += 28 + (size > 2000 ? size / 2 : size) }
+    in_rows { next }
+    /^-- Data for Name: / { has_data = 1 }
+    /^COPY .* FROM stdin;$/ && has_data { in_rows = 1; copies++; table = $2; first = NR; has_data = 0 }
+    /^ALTER TABLE ONLY / { table = $4 }
+    /^CREATE (UNIQUE )?INDEX / { sub(/.* ON (ONLY )?/, ""); bytes += 8192 + 40 * rows[$1] }
+    /^    ADD CONSTRAINT .* (PRIMARY KEY|UNIQUE|EXCLUDE) / { bytes += 8192 + 40 * rows[table] }
+    END { printf "%.0f %d %d\n", bytes, copies, ends }'
+}
+
+# Reads all of the dump, and sets `need`.
+check_whole() {
+  if [ -n "$script" ]; then # terrace has checked its end
+    need=$(measure <"$script" | cut -d ' ' -f 1)
+    return
+  fi
+  # restore.sql is the last member of pg_dump's tar.
+  if [ -f "$archive" ] && [ "$(head -c 7 "$archive")" = toc.dat ]; then
+    tar -tf "$archive" 2>/dev/null | grep -qx restore.sql || fail "the dump can't be read: its tar archive is cut off"
+  fi
+  rm -f /tmp/read
+  { read_archive --file=- 2>/tmp/errors && touch /tmp/read; } | measure >/tmp/measured
+  [ -e /tmp/read ] || [ -s /tmp/errors ] || fail "the dump can't be read: pg_restore did not reach its end in time"
+  [ -e /tmp/read ] || fail "the dump can't be read: $(sed 's/^pg_restore: error: //; q' /tmp/errors)"
+  read -r need copies ends </tmp/measured
+  # pg_restore passes on what a folder's files have.
+  [ ! -d "$archive" ] || [ "$copies" = 0 ] ||
+    [ "$ends" -ge "$(read_archive --list | grep -c '^[0-9; ]* TABLE DATA ')" ] ||
+    fail "the dump can't be read: a file with the rows of a table is cut off"
+}
+
+# Prints the bytes of all databases and their temporary files, and the most that the write-ahead log should take.
+taken_bytes() {
+  sql --command="SELECT (pg_tablespace_size(dattablespace) + pg_size_bytes(current_setting('max_wal_size'))
+      + greatest(pg_size_bytes(current_setting('wal_keep_size')),
+        (SELECT max(pg_current_wal_lsn() - restart_lsn) FROM pg_replication_slots)))::bigint
+    FROM pg_database WHERE datname = current_database()"
+}
+
+# more_storage BYTES: prints the advice for a disk that must have room for so much, and a tenth to spare.
+more_storage() {
+  least=$(($1 * 10 / 9 > STORAGE_BYTES * 11 / 10 ? $1 * 10 / 9 : STORAGE_BYTES * 11 / 10))
+  echo "Set rds_storage_gib = $(((least + (1 << 30) - 1) >> 30)), and run \"terrace up rds\""
+}
+
+# The present tables stay until the load commits.
+check_room() {
+  [ -n "${STORAGE_BYTES:-}" ] || return 0
+  taken=$(taken_bytes)
+  room=$((STORAGE_BYTES * 9 / 10 - taken))
+  [ "$need" -le "$room" ] ||
+    fail "the load needs about $((need >> 20)) MiB next to the present data, and the database server has" \
+      "$((room > 0 ? room >> 20 : 0)) MiB to spare. $(more_storage $((taken + need)))"
+}
+
+# The checks of a restore, an import and a trial. The application still runs.
+check() {
   refuse_dependents
-  [ -n "${IMPORTS:-}" ] || return 0
-  [ -n "$script" ] || pg_restore --file=/dev/null "$archive" 2>/tmp/errors ||
-    fail "the dump can't be read: $(sed 's/^pg_restore: error: //; q' /tmp/errors)"
+  # An older leader fetches a backup's dump later.
+  [ -n "$script" ] || [ -e "$archive" ] || return 0
+  check_whole
   choose_entries
-  [ -n "$script" ] || grep -q '^[0-9; ]* TABLE ' /tmp/objects ||
-    fail "the dump creates no table. Make it without --data-only and --section"
-  check_row_security
+  if [ -n "${IMPORTS:-}" ]; then
+    [ -n "$script" ] || grep -q '^[0-9; ]* TABLE ' /tmp/objects ||
+      fail "the dump creates no table. Make it without --data-only and --section"
+    check_row_security
+  fi
   try_extensions
+  check_room
+}
+
+# watch_room COMMAND...: ends the sessions that load while the command fails with 1. /tmp/full shows that.
+watch_room() {
+  export PGAPPNAME=terrace-watch
+  while sleep 1; do
+    "$@" || [ $? != 1 ] || {
+      touch /tmp/full
+      sql --command="SET ROLE NONE; SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+        WHERE usename = SESSION_USER AND application_name = 'terrace-load'" || true
+    }
+  done
+}
+
+# start_watch COMMAND...
+start_watch() {
+  export PGAPPNAME=terrace-load
+  watch_room "$@" >/dev/null 2>&1 &
+  watcher=$!
+  trap 'kill $watcher 2>/dev/null' EXIT
+}
+
+server_has_room() {
+  taken=$(taken_bytes) || return 2
+  [ "$taken" -le $((STORAGE_BYTES * 19 / 20)) ]
+}
+
+# fail_load CODE
+fail_load() {
+  if [ -e /tmp/full ]; then
+    echo "Fatal: the load was given up, because the database server's disk was nearly full." \
+      "$(more_storage $((STORAGE_BYTES * 3 / 2)))"
+  else
+    cat /tmp/loaded
+  fi
+  exit "$1"
 }
 
 load() {
@@ -265,50 +417,48 @@ load() {
   choose_entries
   drop_script >/tmp/drop
   echo 'BEGIN;' >/tmp/first # only the script's last line commits it
+  [ -z "${STORAGE_BYTES:-}" ] || start_watch server_has_room
   if ! replace_objects --single-transaction; then
-    grep -q '^HINT: .*max_locks_per_transaction' /tmp/loaded || { cat /tmp/loaded && exit 1; }
+    grep -q '^HINT: .*max_locks_per_transaction' /tmp/loaded || fail_load 1
     # The server can't lock so many tables at once. Nothing is dropped while an extension is missing.
     try_extensions || exit 1
     query "SELECT format('DROP TABLE IF EXISTS %s CASCADE;', oid::regclass) FROM pg_class
       WHERE relowner IN (TABLE me) AND relkind = 'r' AND relpersistence <> 't' AND oid NOT IN (TABLE in_extensions)" \
       >/tmp/first
-    replace_objects || { cat /tmp/loaded && exit $partly_loaded; }
+    replace_objects || fail_load $partly_loaded
   fi
   set +e # from here on, a failure would say that the data is as it was
-  [ -n "$script" ] || restore_grants_and_settings
+  unset PGAPPNAME
+  restore_grants_and_settings
   [ -z "${IMPORTS:-}" ] || warn "These parts of the dump were left out" /tmp/left
   warn "These tables were not restored, because another role owns them" /tmp/kept
   warn "Add the application's tables to these publications again" /tmp/publications
   echo "result identity="
 }
 
-# watch_room BYTES: ends the login's other sessions while the database is larger.
-watch_room() {
-  while sleep 1; do
-    [ "$(sql --command="SELECT pg_database_size(current_database()) > $1")" = t ] || continue
-    touch /tmp/full
-    sql --command="SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-      WHERE usename = SESSION_USER AND pid <> pg_backend_pid()" || true
-  done
+scratch_has_room() {
+  size=$(sql --command="SELECT pg_database_size(current_database())") || return 2
+  [ "$size" -le "$limit" ]
 }
 
-# Loads the dump into the scratch database of trial.sql. A transaction could take all of the server's locks.
+# Loads the dump into the scratch database of trial.sql, which has a stricter rule for the room than a restore. A
+# transaction could take all of the server's locks.
 trial() {
-  room=$(sql --command="SELECT substring(shobj_description(oid, 'pg_authid') FROM '[0-9]+') FROM pg_roles
+  limit=$(sql --command="SELECT substring(shobj_description(oid, 'pg_authid') FROM '[0-9]+') FROM pg_roles
     WHERE rolname = SESSION_USER") || exit $not_tried
-  choose_entries
+  check
   drop_script >/tmp/drop
   : >/tmp/first
-  watch_room "$room" >/dev/null 2>&1 &
-  trap 'kill $!' EXIT
+  start_watch scratch_has_room
   if replace_objects; then return; fi
-  [ -e /tmp/full ] || { cat /tmp/loaded && exit 1; }
-  echo "Fatal: the scratch database has outgrown its limit of $((room >> 20)) MiB"
+  [ -e /tmp/full ] || fail_load 1
+  echo "Fatal: the scratch database has outgrown its limit of $((limit >> 20)) MiB"
   exit $not_tried
 }
 
+pin_settings
 case $1 in
-  connect) connect ;;
+  connect) check ;;
   dump) dump ;;
   load) load ;;
   trial) trial ;;

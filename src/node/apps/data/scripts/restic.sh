@@ -74,20 +74,41 @@ result() {
   echo "result snapshot=$saved kib=$kib since=${SINCE:-0} pause=${paused_for:-0}"
 }
 
+# wait_until TIME SECONDS: but no longer, because the swarm leader's clock may be wrong.
+wait_until() {
+  for _ in $(seq $(($2 * 20))); do
+    [ "$(date +%s)" -lt "$1" ] || return 0
+    sleep 0.05
+  done
+}
+
 # The node's agent pauses the containers with these volumes while "pause" is the last line, and confirms with a signal.
-save_during_pause() {
+# All nodes of a backup ask at MOMENT.
+pause_writers() {
+  wait_until "${MOMENT:-0}" 30
   paused=
   trap 'paused=$(date +%s)' USR1
   echo pause
   for _ in $(seq 300); do [ -n "$paused" ] || sleep 0.1; done
   [ -n "$paused" ] || fail "the node's agent did not pause the volumes' writers. If it is an older one, roll the workers"
   trap '' USR1
+}
+
+# No node goes on before two seconds after MOMENT. So those that have paused by then save one moment.
+hold_pause() {
+  is_in_time=$((paused >= ${MOMENT:-0} && paused < ${MOMENT:-0} + 2))
+  [ $is_in_time = 0 ] || wait_until $((MOMENT + 2)) 2
+}
+
+save_during_pause() {
+  pause_writers
   status=0
   touch_recent_files >/tmp/saved 2>&1 || status=$?
   touch /tmp/paused
   [ "$status" != 0 ] || save "$TAG" /volumes timeout "$MAX_PAUSE" || status=$?
   touch /tmp/ended
   written=$(changed_between /tmp/paused /tmp/ended)
+  hold_pause
   echo resume
   paused_for=$(($(date +%s) - paused + 1))
   cat /tmp/saved
@@ -95,6 +116,10 @@ save_during_pause() {
     fail "the changed files take more than $MAX_PAUSE seconds to save. $remedy"
   [ "$status" = 0 ] || exit "$status"
   [ -z "$written" ] || fail "$written was written during the pause"
+}
+
+is_btrfs() {
+  [ "$(stat -f -c %t /snapshot 2>/dev/null)" = 9123683e ]
 }
 
 # A snapshot leaves out other mounts and nested subvolumes, each of which is another device.
@@ -109,7 +134,9 @@ take_snapshot() {
   trap 'paused=$(date +%s)' USR1
   trap 'answer=${answer:-taken}' USR2
   trap 'answer=none' HUP
+  wait_until $((${MOMENT:-0} - 3)) 30
   sync -f /volumes/* # or else that happens during the pause
+  [ -z "${MOMENT:-}" ] || { pause_writers && hold_pause; }
   echo snapshot
   for _ in $(seq $(((MAX_PAUSE + 30) * 10))); do [ -n "$answer" ] || sleep 0.1; done
   trap '' USR1 USR2
@@ -130,8 +157,8 @@ save_snapshot() {
 
 save_volumes() {
   remedy='Replace the node with "terrace roll -all worker": a new one takes snapshots. Or raise max_pause in backups'
-  has_snapshots=0
-  if [ "$(stat -f -c %t /snapshot 2>/dev/null)" = 9123683e ]; then # btrfs
+  has_snapshots=0 is_in_time=0
+  if is_btrfs; then
     remedy="The disk is too full for a snapshot, or a volume has a subvolume. Or raise max_pause in backups"
     has_snapshots=1
   fi
@@ -142,9 +169,20 @@ save_volumes() {
     cd /
     draft
     save_during_pause
+    echo "no snapshot"
   fi
   echo "disk snapshots=$has_snapshots"
+  echo "in time=$is_in_time"
   result volumes
+}
+
+# Does what would keep the node from pausing together with the others. Two that create the repository would damage it.
+warm_up() {
+  if is_btrfs && is_one_subvolume; then
+    restic cat config --no-lock >/dev/null || { [ $? = 10 ] && restic init; }
+  else
+    draft
+  fi
 }
 
 restore() {
@@ -263,6 +301,7 @@ case $1 in
       fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
     done
     ;;
+  warm-up) warm_up ;;
   save) save_volumes ;;
   save-dump)
     trap discard EXIT
@@ -297,10 +336,13 @@ case $1 in
     ;;
   fetch-dump)
     discard
-    if [ -n "${TRIAL_BYTES:-}" ] && [ "$TRIAL_BYTES" -gt $(($(stat -f -c '%a * %S' /database) / 2)) ]; then
+    room=$(($(stat -f -c '%a * %S' /database)))
+    if [ "${TRIAL_BYTES:-0}" -gt $((room / 2)) ]; then
       echo "Fatal: the dump would take more than half of the room that the node's disk has left"
       exit $not_tried
     fi
+    [ "${DUMP_BYTES:-0}" -le $room ] ||
+      fail "the dump needs $((DUMP_BYTES >> 20)) MiB, and the node's disk has $((room >> 20)) MiB left"
     if [ -n "${IMPORTS:-}" ]; then import_dump; else restore "$SNAPSHOT:/database" --target /database; fi
     sync -f /database
     ;;
