@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -22,15 +23,16 @@ struct DeferredSetting {
   const char* option;  // of the AWS CLI
   const char* name;
   const char* downtime;
+  bool is_planned = true;  // the stack decides it, and not RDS
 };
 constexpr std::array<DeferredSetting, 6> kDeferredSettings = {{
     {"AllocatedStorage", "allocated_storage", "allocated-storage", "storage in GiB", "no downtime"},
     {"DBInstanceClass", "instance_class", "db-instance-class", "class", "the server is down for some minutes"},
     {"MultiAZ", "multi_az", "multi-az", "standby", "no downtime, but slower for a while"},
-    {"EngineVersion", "engine_version", "engine-version", "version", "the server is down during the upgrade"},
+    {"EngineVersion", "engine_version", "engine-version", "version", "the server is down during the upgrade", false},
     {"BackupRetentionPeriod", "backup_retention_period", "backup-retention-period", "days of backups",
      "the server restarts if backups are switched on or off"},
-    {"Iops", "iops", "iops", "IOPS", "no downtime"},
+    {"Iops", "iops", "iops", "IOPS", "no downtime", false},
 }};
 
 std::string plain_text(const nlohmann::json& value) {
@@ -46,6 +48,36 @@ std::string changes_text(const nlohmann::json& values) {
                           : fmt::format("{} {} ({})", known->name, plain_text(value), known->downtime));
   }
   return joined(changes);
+}
+
+// Returns the attribute with the type of `like`.
+nlohmann::json attribute_of(const lang::Value& object, const char* attribute, const nlohmann::json& like) {
+  if (like.is_boolean()) return lang::truth_of(object, attribute);
+  if (like.is_number()) return lang::number_of(object, attribute);
+  return lang::text_of(object, attribute);
+}
+
+// Returns the planned values that differ from pending ones.
+nlohmann::json overruled_values(const nlohmann::json& pending, const plan::ResourceChange& change) {
+  nlohmann::json planned = nlohmann::json::object();
+  for (const DeferredSetting& each : kDeferredSettings) {
+    if (!each.is_planned || !pending.contains(each.member)) continue;
+    nlohmann::json value = attribute_of(change.after, each.attribute, pending.at(each.member));
+    if (value != pending.at(each.member)) planned[each.member] = std::move(value);
+  }
+  return planned;
+}
+
+// Returns what RDS changes at once with a request that has the planned values.
+nlohmann::json applied_values(const PendingChanges& pending, const plan::ResourceChange& change) {
+  nlohmann::json values = pending.values;
+  values.update(pending.planned);
+  for (const DeferredSetting& each : kDeferredSettings) {
+    if (values.contains(each.member) &&
+        values[each.member] == attribute_of(change.before, each.attribute, values[each.member]))
+      values.erase(each.member);
+  }
+  return values;
 }
 
 std::vector<const plan::ResourceChange*> servers_in(const plan::Plan& plan) {
@@ -91,22 +123,22 @@ bool PendingChanges::covers(const plan::ResourceChange& change) const {
     const auto* known = std::ranges::find(kDeferredSettings, attribute, &DeferredSetting::attribute);
     if (known == kDeferredSettings.end() || !values.contains(known->member)) return false;
     const nlohmann::json& value = values.at(known->member);
-    if (value.is_boolean()) return value == lang::truth_of(change.after, known->attribute);
-    if (value.is_number()) return value == lang::number_of(change.after, known->attribute);
-    return value == lang::text_of(change.after, known->attribute);
+    return value == attribute_of(change.after, known->attribute, value);
   });
 }
 
 std::string PendingChanges::text() const {
-  return fmt::format("RDS changes {} in its next weekly maintenance window, {} UTC: {}.", server, window,
-                     changes_text(values));
+  return fmt::format("RDS changes {} in its next weekly maintenance window, {} UTC: {}. {}", server, window,
+                     changes_text(values),
+                     planned.empty() ? "To apply them now, run:"
+                                     : "The cluster's files have other values. To apply those instead, run:");
 }
 
 std::string PendingChanges::command(const std::string& region) const {
   std::string options;
   for (const DeferredSetting& each : kDeferredSettings) {
     if (!values.contains(each.member)) continue;
-    const nlohmann::json& value = values.at(each.member);
+    const nlohmann::json& value = (planned.contains(each.member) ? planned : values).at(each.member);
     options += value.is_boolean() ? fmt::format(" --{}{}", value.get<bool>() ? "" : "no-", each.option)
                                   : fmt::format(" --{} {}", each.option, plain_text(value));
   }
@@ -121,16 +153,16 @@ Result<std::vector<PendingChanges>> find_pending_changes(Directory& directory, c
     const nlohmann::json server = TRY(describe_database(directory, name));
     nlohmann::json values = object_at(server, "PendingModifiedValues");
     values.erase("MasterUserPassword");  // RDS applies it as soon as it can
-    if (!values.empty()) found.push_back({name, std::move(values), text_at(server, "PreferredMaintenanceWindow")});
+    if (!values.empty())
+      found.push_back({name, values, overruled_values(values, *change), text_at(server, "PreferredMaintenanceWindow")});
   }
   return found;
 }
 
 Status<> warn_of_pending_changes(Directory& directory, const plan::Plan& plan) {
   for (const PendingChanges& each : TRY(find_pending_changes(directory, plan)))
-    directory.reporter.warn(
-        "Changes of the database are pending",
-        fmt::format("{} To apply them now, run:\n  {}", each.text(), each.command(directory.values().region)));
+    directory.reporter.warn("Changes of the database are pending",
+                            fmt::format("{}\n  {}", each.text(), each.command(directory.values().region)));
   return {};
 }
 
@@ -141,14 +173,18 @@ Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directo
     return lang::number_of(each->after, "allocated_storage") <= lang::number_of(each->before, "allocated_storage");
   });
   if (growing.empty()) return growing;
-  for (PendingChanges& each : TRY(find_pending_changes(directory, plan))) {
-    for (const char* member : {"AllocatedStorage", "StorageType", "Iops", "StorageThroughput"})
-      each.values.erase(member);
+  std::map<std::string, nlohmann::json> planned;
+  for (const PendingChanges& each : TRY(find_pending_changes(directory, plan))) {
     const auto is_it = [&](const auto* change) { return lang::text_of(change->before, "identifier") == each.server; };
-    if (each.values.empty() || std::ranges::none_of(growing, is_it)) continue;
+    const auto change = std::ranges::find_if(growing, is_it);
+    if (change == growing.end()) continue;
+    planned[each.server] = each.planned;
+    nlohmann::json values = applied_values(each, **change);
+    for (const char* member : {"AllocatedStorage", "StorageType", "Iops", "StorageThroughput"}) values.erase(member);
+    if (values.empty()) continue;
     const Question question{"Apply", "Do you want to apply these changes now?",
                             fmt::format("With more storage, RDS also applies all that is pending for {}: {}.",
-                                        each.server, changes_text(each.values))};
+                                        each.server, changes_text(values))};
     if (consent.auto_approve) directory.reporter.caution(question.detail);
     TRY(lock != nullptr ? consent.ask(*lock, question) : consent.ask(directory.reporter, question));
   }
@@ -156,13 +192,13 @@ Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directo
     const std::string name = lang::text_of(change->before, "identifier");
     const int64_t size = lang::number_of(change->after, "allocated_storage");
     TRY(directory.reporter.check_interrupt());
+    nlohmann::json request = planned[name];
+    request.update({{"DBInstanceIdentifier", name}, {"AllocatedStorage", size}, {"ApplyImmediately", true}});
     // An interrupted run may have asked already, and RDS takes no request while it works.
     const nlohmann::json server = TRY(describe_database(directory, name));
     if (text_at(server, "DBInstanceStatus") != "modifying" ||
         std::cmp_not_equal(number_at(object_at(server, "PendingModifiedValues"), "AllocatedStorage"), size))
-      TRY(directory.cluster().call(
-          "Adding storage to " + name, "rds", "ModifyDBInstance",
-          {{"DBInstanceIdentifier", name}, {"AllocatedStorage", size}, {"ApplyImmediately", true}}));
+      TRY(directory.cluster().call("Adding storage to " + name, "rds", "ModifyDBInstance", std::move(request)));
     TRY(await_storage(directory, name, static_cast<uint64_t>(size), lock));
     directory.reporter.say(fmt::format("{} has {} GiB of storage now.", name, size));
   }

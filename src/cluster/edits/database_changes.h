@@ -16,14 +16,15 @@ inline constexpr const char* kDatabaseStack = "rds";
 
 struct PendingChanges {
   std::string server;
-  nlohmann::json values;  // RDS's PendingModifiedValues
-  std::string window;     // "tue:10:33-tue:11:03"
+  nlohmann::json values;   // RDS's PendingModifiedValues
+  nlohmann::json planned;  // the stack's values, where they differ from those
+  std::string window;      // "tue:10:33-tue:11:03"
 
   // Returns whether the planned change only repeats them.
   bool covers(const plan::ResourceChange& change) const;
-  // Returns sentences about the changes, their downtime and their time.
+  // Returns sentences about the changes, their downtime and their time. The last one leads to command().
   std::string text() const;
-  // Returns the command that applies them now.
+  // Returns the command that applies them now, with the planned values.
   std::string command(const std::string& region) const;
 };
 

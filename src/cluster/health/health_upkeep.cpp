@@ -197,7 +197,7 @@ std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) 
   for (const StackStatus& stack : facts.stacks) {
     for (const PendingChange& each : stack.pending)
       problems.push_back({Problem::Level::kNotice, HealthArea::kUpkeep, "database_pending",
-                          "Changes of the database are pending", each.text + " To apply them now, run:", each.command});
+                          "Changes of the database are pending", each.text, each.command});
     if (is_refused(facts, stack) && stack.drifted.empty()) continue;
     if (std::optional<Problem> problem = problem_of(stack)) problems.push_back(std::move(*problem));
   }

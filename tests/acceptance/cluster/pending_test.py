@@ -53,6 +53,16 @@ class Pending(unittest.TestCase):
             self.assertNotIn("database_pending", self.status()[1])
             self.terrace("plan", "-detailed-exitcode", "rds")
 
+    def test_a_change_that_is_withdrawn_is_never_advised_or_applied(self) -> None:
+        self.cluster.set("rds_instance_class", '"db.t3.small"')
+        self.terrace(*UP)
+        self.cluster.set("rds_instance_class", '"db.t3.micro"')
+        self.assertIn("--db-instance-class db.t3.micro", self.status()[1]["database_pending"]["command"])
+        self.cluster.set("rds_storage_gib", "30")
+        self.terrace(*UP)
+        self.moto.pass_maintenance_window()
+        self.assertEqual(self.server(), (30, "db.t3.micro"))
+
     def test_a_full_server_grows_at_once_and_takes_no_downtime_unasked(self) -> None:
         def as_full(request: Request, content: bytes) -> bytes:
             is_full = b"DescribeDBInstances" in request.body and b"<AllocatedStorage>20<" in content
