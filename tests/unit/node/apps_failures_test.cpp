@@ -200,7 +200,7 @@ TEST(AppsCrashLoop, IsAWarningAtEveryMomentUntilItIsOver) {
   for (const int period : {6, 18, 100, 600}) {
     Swarm swarm;
     swarm.add_service("web");
-    swarm.record.phase = AppPhase::kRunning;
+    swarm.record.phase = period == 18 ? AppPhase::kDeploying : AppPhase::kRunning;
     const auto warns = [&](int time) {
       AppsReport report{"now", {report_of("shop", {}, swarm.record, swarm.services(time))}, {}};
       warn_of_crash_loops(report, seconds(kStart + time));

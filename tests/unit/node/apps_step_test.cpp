@@ -522,6 +522,9 @@ TEST(AppsLogs, AreReadFromDockersFrames) {
   EXPECT_THAT(log_lines("2026-01-01T00:00:00Z a=b from a terminal\n", "web", {}).lines,
               ElementsAre(LogLine{"2026-01-01T00:00:00Z", "web", "from a terminal"}));
   EXPECT_THAT(log_lines(log_frame(1, "cut").substr(0, 9), "web", {}).lines, testing::SizeIs(1));
+  const std::string parts = log_frame(1, "now a=b one li") + log_frame(1, "now a=b ne\n") + log_frame(1, "now a=b 2\n");
+  EXPECT_THAT(log_lines(parts, "web", {}).lines,
+              ElementsAre(LogLine{"now", "web", "one line"}, LogLine{"now", "web", "2"}));
 }
 
 TEST(AppsLogs, DropTheOldestLinesAboveTheLimit) {

@@ -36,7 +36,7 @@ AppState state_of(const AppReport& report, AppPhase phase) {
 void warn_of_crash_loops(AppsReport& report, Duration now) {
   for (AppReport& app : report.applications) {
     for (ServiceView& service : app.services) {
-      if (!app.is_ended || !service.crash_loop) continue;
+      if ((!app.is_ended && app.state != AppState::kDeploying) || !service.crash_loop) continue;
       const CrashLoop loop = *service.crash_loop;
       const Duration span = loop.last - loop.first;  // two intervals between crashes
       if (whole_seconds(loop.first) < app.since || span > kSlowestCrashLoop) continue;

@@ -14,17 +14,30 @@ constexpr size_t kMaxLogBytes = 1U << 20U;
 constexpr size_t kFrameHead = 8;  // stream, three zeros, length (Docker's API, "Attach to a container")
 constexpr char kErrorStream = 3;
 
+// Docker cuts a long line into parts, and begins each with the line's time and details. `head` has the last ones.
+void append_part(std::string& text, std::string_view part, std::string_view& head) {
+  const std::string_view own = part.substr(0, part.find(' ', part.find(' ') + 1) + 1);
+  text += part.substr(own == head && !text.ends_with('\n') ? own.size() : 0);
+  head = own;
+}
+
 // Removes the frame headers that multiplex stdout and stderr. The output of a terminal has none. Docker's own
 // errors go to `error`.
 std::string without_frames(const std::string& bytes, std::string& error) {
   std::string text;
+  std::string_view line_head;
   size_t at = 0;
   while (at + kFrameHead <= bytes.size()) {
     const std::string_view head(bytes.data() + at, kFrameHead);
     if (static_cast<unsigned char>(head[0]) > kErrorStream || head.substr(1, 3) != std::string_view("\0\0\0", 3)) break;
     size_t length = 0;
     for (const char c : head.substr(4)) length = length << 8U | static_cast<unsigned char>(c);
-    (head[0] == kErrorStream ? error : text).append(bytes, at + kFrameHead, length);
+    const std::string_view part = std::string_view(bytes).substr(at + kFrameHead, length);
+    if (head[0] == kErrorStream) {
+      error += part;
+    } else {
+      append_part(text, part, line_head);
+    }
     at += kFrameHead + length;
   }
   return at == 0 ? bytes : text;
