@@ -74,6 +74,9 @@ std::vector<std::string> WaitNotes::news(const AppsReport& report, const Pending
   for (const PendingRequest* each : requests_ahead(report, request)) {
     if (told_.insert(each->id + ending_command(*each)).second) lines.push_back(cause_of(report, *each));
   }
+  if (request.type == PendingRequest::kRun && request.doing.starts_with("Waiting: ") &&
+      told_.insert(request.doing).second)
+    lines.push_back(request.doing + ". It fails after 10 minutes. " + cancel_advice(request.app, request.id));
   return lines;
 }
 

@@ -9,10 +9,10 @@ namespace terrace::inline records {
 namespace {
 
 constexpr std::array kDataSteps = {
-    "prepare",  "create",    "hold",    "stop",       "record",      "switch",  "release", "start",
-    "redeploy", "remove",    "expire",  "open-trial", "close-trial", "pull",    "claim",   "connect",
-    "dump",     "save-dump", "warm-up", "save",       "copy-out",    "copy-in", "fetch",   "fetch-dump",
-    "load",     "trial",     "swap",    "discard",    "erase",       "check",   "forget",  "other"};
+    "prepare", "create",  "hold",       "stop",        "record", "switch",     "release", "start",    "redeploy",
+    "remove",  "expire",  "open-trial", "close-trial", "pull",   "claim",      "connect", "dump",     "save-dump",
+    "warm-up", "save",    "copy-out",   "copy-in",     "fetch",  "fetch-dump", "load",    "end-load", "trial",
+    "swap",    "discard", "erase",      "check",       "forget", "other"};
 static_assert(kDataSteps.size() == DataStep::kOther + 1);
 
 }  // namespace

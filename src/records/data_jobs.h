@@ -89,6 +89,7 @@ struct DataStep {
     kFetch,  // into a folder inside each volume
     kFetchDump,
     kLoad,
+    kEndLoad,  // after a cancel; fails unless PostgreSQL has rolled the load back
     kTrial,    // loads the dump into the scratch database
     kSwap,     // replaces the files of each volume by those in that folder
     kDiscard,  // deletes that folder, and the dump

@@ -437,6 +437,23 @@ class Trials(DatabaseCase):
         self.assert_has(written)
 
 
+class HangingLoad(DatabaseCase):
+    def test_a_cancel_rolls_it_back(self) -> None:
+        self.begin_with_database()
+        self.deploy_with_secrets("database_url")
+        seconds = "CASE WHEN current_setting('application_name') = 'terrace-load' THEN 9999 END"
+        self.sql("CREATE TABLE orders AS SELECT 1 AS n")
+        self.sql(f"CREATE MATERIALIZED VIEW slow AS SELECT pg_sleep({seconds})::text")
+        self.back_up()
+        self.sql("UPDATE orders SET n = 2")
+        self.terrace("apps", "restore", "-auto-approve", "-detach", "shop")
+        sleeper = "pgrep", "-f", "^postgres: shop_. shop .*REFRESH"
+        until("the load hangs", lambda: subprocess.run(sleeper, capture_output=True).stdout, 300)
+        self.terrace("apps", "cancel", "shop")
+        self.writers.until_written()
+        self.assertEqual(self.sql("SELECT n FROM orders"), "2\n")
+
+
 class RestoredServer(DatabaseCase):
     def test_the_application_gets_a_password_of_the_new_server(self) -> None:
         self.begin_with_database()

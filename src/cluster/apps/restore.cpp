@@ -73,7 +73,7 @@ class Restore {
     report_ = TRY(data_report(apps_, true));
     TRY(choose_backup(backups));
     const RestoreIdentity identity{target_, backup_.id, options_.scope};
-    const std::string running = TRY(running_restore(apps_.reporter, report_.data.value(), identity));
+    const std::string running = TRY(running_restore(apps_.reporter, report_, identity));
     if (running.empty()) warn_of_repetition(apps_, report_.data.value(), identity);
     RequestedRestore requested{running};
     if (options_.scope.is_whole() || target_ == options_.app) requested.undo = options_.scope;

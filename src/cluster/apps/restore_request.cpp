@@ -9,8 +9,26 @@
 
 namespace terrace::cluster {
 
-Result<std::string> running_restore(Reporter& reporter, const DataReport& data, const RestoreIdentity& restore) {
-  for (const DataJobReport& job : data.jobs) {
+namespace {
+
+// A command that only waits for the job would take effect before those requests, although it was sent after them.
+Status<> require_no_later_request(const AppsReport& report, const DataJobReport& job, const std::string& doing) {
+  const PendingRequest* own = find_request(report, job.app, job.id);
+  if (own == nullptr) return {};
+  for (const PendingRequest& each : report.requests) {
+    if (each.app == job.app && each.kind != "backup" && each.sent > own->sent && each.awaited.contains(job.id))
+      return refuse(doing,
+                    fmt::format("After it comes {}. To restore after that, too, wait until it has ended, and run "
+                                "this command again. To withdraw it, run \"{}\".",
+                                each.title(), each.cancel_command()));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> running_restore(Reporter& reporter, const AppsReport& report, const RestoreIdentity& restore) {
+  for (const DataJobReport& job : report.data.value().jobs) {
     if (job.app != restore.app || job.kind != DataJobKind::kRestore || job.state != DataJobState::kActive) continue;
     const std::string doing =
         fmt::format("{} is being restored from {}{}", job.app, job.source, app::scope_options(job.scope));
@@ -21,6 +39,7 @@ Result<std::string> running_restore(Reporter& reporter, const DataReport& data, 
       reporter.say(doing + ". That data is in place, and this restore replaces it.");
       continue;
     }
+    TRY(require_no_later_request(report, job, doing));
     reporter.say(fmt::format("{} is already being restored from {}.", job.app, job.source));
     return job.id;
   }

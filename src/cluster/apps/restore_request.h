@@ -18,7 +18,7 @@ struct RestoreIdentity {
 };
 
 // Returns the ID of the job that does the same restore, or an empty string. Fails while another one is in the way.
-Result<std::string> running_restore(Reporter& reporter, const DataReport& data, const RestoreIdentity& restore);
+Result<std::string> running_restore(Reporter& reporter, const AppsReport& report, const RestoreIdentity& restore);
 
 // Warns if the same restore has just been done, as by a command that was interrupted.
 void warn_of_repetition(const Apps& apps, const DataReport& data, const RestoreIdentity& restore);

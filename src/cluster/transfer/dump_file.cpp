@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstring>
+#include <filesystem>
 
 #include <archive.h>
 #include <fmt/format.h>
@@ -37,7 +38,45 @@ std::string what_else(const std::string& start) {
   return "was not written by pg_dump: it lacks the first line, \"PostgreSQL database dump\"";
 }
 
+bool is_whole_gzip(const std::string& path) {
+  const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(gzopen(path.c_str(), "rbe"), gzclose);
+  if (!file) return false;
+  std::string piece(kDumpPieceBytes, '\0');
+  for (int got = 1; got > 0;) got = gzread(file.get(), piece.data(), kDumpPieceBytes);
+  int code = Z_OK;
+  gzerror(file.get(), &code);
+  return code == Z_OK;
+}
+
+bool can_unpack(const std::string& path, int filter) {
+  const std::unique_ptr<archive, int (*)(archive*)> reader(archive_read_new(), archive_read_free);
+  archive_read_append_filter(reader.get(), filter);  // only this one: a large object may itself be compressed
+  archive_read_support_format_empty(reader.get());
+  archive_read_support_format_raw(reader.get());
+  archive_entry* entry = nullptr;
+  if (archive_read_open_filename(reader.get(), path.c_str(), kDumpPieceBytes) != ARCHIVE_OK) return false;
+  if (const int state = archive_read_next_header(reader.get(), &entry); state != ARCHIVE_OK)
+    return state == ARCHIVE_EOF;
+  std::string piece(kDumpPieceBytes, '\0');
+  la_ssize_t got = 1;
+  while (got > 0) got = archive_read_data(reader.get(), piece.data(), piece.size());
+  return got == 0;
+}
+
 }  // namespace
+
+Status<> check_dump_folder(const std::string& path) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(path, error), end; !error && each != end; each.increment(error)) {
+    const std::string file = each->path();
+    if ((file.ends_with(".gz") && !is_whole_gzip(file)) ||
+        (file.ends_with(".zst") && !can_unpack(file, ARCHIVE_FILTER_ZSTD)) ||
+        (file.ends_with(".lz4") && !can_unpack(file, ARCHIVE_FILTER_LZ4)))
+      return refuse("The dump can't be loaded", file + " is cut off or damaged. Nothing was changed.");
+  }
+  if (error) return refuse("Cannot read the dump", fmt::format("{}: {}.", path, error.message()));
+  return {};
+}
 
 // libarchive does not verify the checksum of gzip. So zlib comes first, which passes other files on as they are.
 class DumpFile::Unpacker {

@@ -11,6 +11,9 @@
 
 namespace terrace::cluster {
 
+// Fails if a dump in the format directory has a compressed file that is cut off. pg_restore takes that for its end.
+Status<> check_dump_folder(const std::string& path);
+
 class DumpFile {
  public:
   // Fails, and names what the file is, unless it begins like a dump of one PostgreSQL database.

@@ -85,11 +85,20 @@ Status<> feed_pipe(Descriptor& pipe, std::string& pending, const Restic::Source&
 
 }  // namespace
 
-Status<> require_restic(const Host& host) {
-  if (host.has_variable("PATH") && !find_program(host.environment.at("PATH"), "restic").empty()) return {};
-  return refuse("restic is not installed",
-                "It encrypts the data and carries it to and from the cluster. Install version 0.14 or later, for "
-                "example with \"sudo apt install restic\".");
+Status<> require_restic(const Host& host, const Apps& apps) {
+  // The table of S3's endpoints in Debian 12's restic 0.14 lacks these, and that in 0.18 has them.
+  constexpr std::array<std::string_view, 7> kNewerRegions = {
+      "ap-south-2", "ap-southeast-4", "ap-southeast-5", "ap-southeast-7", "ca-west-1", "il-central-1", "mx-central-1"};
+  if (!host.has_variable("PATH") || find_program(host.environment.at("PATH"), "restic").empty())
+    return refuse("restic is not installed",
+                  "It encrypts the data and carries it to and from the cluster. Install version 0.14 or later, for "
+                  "example with \"sudo apt install restic\".");
+  const std::string region = apps.settings().value_or(app::StackSettings()).backups.value_or(BackupSettings()).region;
+  if (std::ranges::count(kNewerRegions, region) == 0) return {};
+  const std::string version = host.processes.run("restic version").value_or("");
+  if (!RE2::PartialMatch(version, R"(^restic 0\.1[0-7]\.)")) return {};
+  return refuse("restic is too old for the region " + region,
+                "The backups are there. Install restic 0.18 or later from https://restic.net.");
 }
 
 Result<Restic> Restic::open(const Host& host, const Apps& apps, const std::string& app, const std::string& key,
@@ -148,7 +157,9 @@ Result<std::string> Restic::run(const std::string& action, const std::vector<std
     if (got == 0) break;
     if (got > 0) said.take({buffer.data(), static_cast<size_t>(got)});
     if (apps_.cluster.now() - last_turn < kTurnInterval) continue;
-    for (const std::string& error : std::exchange(said.news, {})) apps_.reporter.caution("restic: " + error);
+    for (const std::string& error : std::exchange(said.news, {})) {
+      if (fed.ok()) apps_.reporter.caution("restic: " + error);  // or else it only tells of the signal above
+    }
     apps_.reporter.progress(action + said.progress);
     apps_.cluster.loop.run(turn_loop(apps_.cluster.loop));
     last_turn = apps_.cluster.now();

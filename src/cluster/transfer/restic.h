@@ -11,7 +11,8 @@
 namespace terrace::cluster {
 
 // Fails with the one thing to do if restic is not installed.
-Status<> require_restic(const Host& host);
+// `apps` has read its settings.
+Status<> require_restic(const Host& host, const Apps& apps);
 
 class Restic {
  public:

@@ -89,18 +89,18 @@ class Import {
   Result<std::string> run() {
     local_ = TRY(survey(options_.path));
     TRY(options_.volume.empty() ? open_dump() : check_folder());
-    TRY(require_restic(host_));
     const AppsReport report = TRY(data_report(apps_, true));
     if (!report.features.contains(feature::kImport)) return agent_too_old("an import");
     const DataReport& data = report.data.value();
     TRY(apps_.read_settings());
+    TRY(require_restic(host_, apps_));
     TRY(check_target(report));
     const ImportedData& files = options_.files;
     const std::string mark = fmt::format("{} {} {} {} {} {}", local_.mark, files.owner, files.keeps_owners,
                                          files.file_mode, files.folder_mode, options_.node);
     const RestoreIdentity identity{
         options_.app, "import-" + short_hash(mark).substr(0, 8), {{copy_ ? copy_->name : kDatabasePart}}};
-    if (std::string running = TRY(running_restore(apps_.reporter, data, identity)); !running.empty()) return running;
+    if (std::string running = TRY(running_restore(apps_.reporter, report, identity)); !running.empty()) return running;
     warn_of_repetition(apps_, data, identity);
     TRY(require_running_images(apps_, TRY(apps_.report_of(report, options_.app))));
     TRY(approve());
@@ -113,7 +113,8 @@ class Import {
  private:
   Status<> open_dump() {
     if (!local_.is_folder) dump_.emplace(TRY(DumpFile::open(options_.path)));
-    if (dump_ || host_.files.exists(join_path(options_.path, "toc.dat"))) return {};
+    if (dump_) return {};
+    if (host_.files.exists(join_path(options_.path, "toc.dat"))) return check_dump_folder(options_.path);
     return refuse("The dump can't be loaded",
                   options_.path + " is a folder without pg_dump's toc.dat. For files, use \"terrace apps copy\".");
   }
@@ -234,11 +235,11 @@ Result<Export> prepare_export(const Host& host, Apps& apps, const std::string& a
     return refuse(folder + " exists, and is not an empty folder", "The copy overwrites nothing. Name a new folder.");
   if (::access(target.parent_path().c_str(), W_OK) != 0)
     return refuse("Cannot write to " + target.parent_path().string(), std::string(std::strerror(errno)) + ".");
-  TRY(require_restic(host));
   const VolumeReport copy = TRY(find_copy(TRY(data_report(apps, true)).data.value(), app, volume, node));
   if (copy.is_lost)
     return refuse(copy.name + " is lost", fmt::format("First run \"terrace apps restore -lost {}\".", app));
   TRY(apps.read_settings());
+  TRY(require_restic(host, apps));
   return Export{copy, target};
 }
 

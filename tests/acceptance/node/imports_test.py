@@ -190,6 +190,22 @@ class Imports(PostgresCase, reports.Reports):
                     self.step("connect", expect=1, IMPORTS="true")
                     self.assertIn("can't be read", self.output)
 
+    def test_a_folder_whose_large_object_is_cut_is_refused(self) -> None:
+        self.fill_source()
+        script = "SELECT lo_create(0), lo_from_bytea(0, string_agg(md5, '')::bytea) FROM noise"
+        self.sql(script, "admin", "source")
+        for method in "gzip", "lz4", "zstd":
+            with self.subTest(method):
+                folder = self.dump(method, "--format=directory", f"--compress={method}")
+                self.assertEqual(self.load(folder), "", self.said)
+                largest = max(folder.glob("blob_*"), key=lambda each: each.stat().st_size)
+                os.truncate(largest, largest.stat().st_size // 2)
+                self.request("import", "shop", folder, expect=1)
+        folder = self.dump("listless", "--format=directory")
+        for each in folder.glob("blobs*.toc"):
+            os.truncate(each, 0)
+        self.assertEqual(self.load(folder), "connect")
+
     def test_an_upload_outlasts_its_credentials_and_shows_its_errors(self) -> None:
         proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
         (program := self.folder / "credentials").write_text(CREDENTIALS)

@@ -1,10 +1,13 @@
 """A load by postgres.sh works whatever settings a database has, and never fills the server's disk."""
 
 import json
+import os
+import signal
 import subprocess
 import unittest
 
 import missing
+from polling import until
 from postgres_case import VERSIONS, PostgresCase, prefix
 
 MIB = 1 << 20
@@ -111,6 +114,24 @@ class Version18(Settings):
     version = 18
 
 
+class Cancels(PostgresCase):
+    def test_only_a_load_that_has_not_committed_is_rolled_back(self) -> None:
+        seconds = "CASE WHEN current_setting('application_name') = 'terrace-load' THEN 9999 END"
+        self.sql(f"CREATE TABLE t AS SELECT 1 AS n; CREATE MATERIALIZED VIEW v AS SELECT pg_sleep({seconds})::text")
+        self.step("dump")
+        self.sql("UPDATE t SET n = 2")
+        self.step("end-load")
+        with self.node.start("load", prefix(self.version), PGHOST="/shared", PGUSER="shop_a", PGDATABASE="shop") as run:
+            sleepers = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+            until("the load hangs", lambda: self.sql(sleepers, "admin"))
+            os.killpg(run.pid, signal.SIGKILL)
+        self.step("end-load")
+        self.assertEqual(self.sql("TABLE t; DROP MATERIALIZED VIEW v"), "2")
+        self.step("dump")
+        self.step("load")
+        self.step("end-load", expect=1)
+
+
 class SmallDisk(PostgresCase):
     disk_mib = 160
 
@@ -126,6 +147,9 @@ class SmallDisk(PostgresCase):
         self.step("dump")
         self.take("connect")
         self.take("load")
+        self.sql("ALTER DATABASE shop CONNECTION LIMIT 1")
+        self.take("connect", expect=1)
+        self.sql("ALTER DATABASE shop CONNECTION LIMIT -1")
         self.sql("DROP TABLE rows")
         self.fill(65)
         self.step("dump")

@@ -116,6 +116,8 @@ TEST(AppsQueue, ARestoreWaitsUntilTheTaskOfACancelledRunHasEnded) {
       parse_service({{"ID", "s"}, {"Spec", {{"Name", "shop_run_run"}, {"Labels", {{kRunLabel, "run"}}}}}}));
   SwarmTask& task = world.docker.tasks.emplace_back();
   task.service_id = "s";
+  task.error = "no suitable node";
+  EXPECT_THAT(world.queue().requests.at(0).doing, testing::HasSubstr(task.error));
   task.node_id = "n";
   task.state = TaskState::kRunning;
 

@@ -80,7 +80,7 @@ struct DataWorld {
       if (runs) database = volume[home()] = ++written;
       const bool is_hit = odds != 0 && dice() % odds == 0 && step.kind != kSwitch;
       const bool is_lost = is_hit && step.is_run() && dice() % 2 == 0;
-      const bool fails = is_hit || step.kind == broken;
+      const bool fails = is_hit || step.kind == broken || (step.kind == kLoad && job.is_cancelling);
       const StepResult result = !fails || (is_lost && dice() % 2 == 0) ? take(job) : StepResult();
       if (fails) {
         fail_step(view(), book, job, "it broke", is_lost ? StepEffect::kUnknown : effect);
@@ -362,6 +362,21 @@ TEST(DataJobs, ACancelAtAnyStepLeavesTheDataOrIsRefused) {
       EXPECT_EQ(std::pair(world.volume["i-a"], world.database), std::pair(world.written, world.written));
     }
     EXPECT_EQ(outcomes.size(), 2);
+  }
+}
+
+TEST(DataJobs, ACancelledLoadIsRepeatedUnlessTheServerHasRolledItBack) {
+  for (const bool is_rolled_back : {true, false}) {
+    DataWorld world(1);
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    world.run_until(kLoad,
+                    {{"job", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
+    cancel_job(world.view(), {}, world.book, "job", "ada");
+    if (!is_rolled_back) world.broken = kEndLoad;
+    const DataJob job = world.finish(0);
+    EXPECT_EQ(job.cancelled_by.empty(), !is_rolled_back);
+    EXPECT_EQ(job.has_replaced, !is_rolled_back);
+    EXPECT_EQ(job.state, is_rolled_back ? DataJobState::kFailed : DataJobState::kSucceeded);
   }
 }
 

@@ -348,6 +348,23 @@ void give_up(const DataView& view, DataBook& book, DataJob& job) {
   go_on(view, book, job);
 }
 
+// Only the server can tell whether a load that was stopped has committed.
+void ask_for_rollback(const DataView& view, DataBook& book, DataJob& job) {
+  job.is_cancelling = false;
+  const DataStep load = job.step();
+  job.steps.insert(job.steps.begin() + static_cast<std::ptrdiff_t>(job.next) + 1,
+                   {{Kind::kEndLoad, load.instance}, load});
+  go_on(view, book, job);
+}
+
+// The cancel has come too late, or nobody can tell.
+void repeat_load(const DataView& view, DataBook& book, DataJob& job, const std::string& why) {
+  job.cancelled_by.clear();
+  go_on(view, book, job);
+  job.attempt = 1;
+  job.obstacle = why;
+}
+
 // Returns whether the job plans its steps again in the next pass. A move does not: its command provides the node.
 bool awaits_node(const DataView& view, DataJob& job, const Error& error) {
   if (error.code != kLacksNode || is_move(job)) return false;
@@ -469,6 +486,7 @@ std::string why_final(const DataJob& job) {
     return "The data is in place, and the tasks are starting. A deploy or a restore may follow now." + undo;
   if (is_move(job) && has_switched)
     return "The volumes have moved. It starts the tasks on their new node, and moves them back if that fails.";
+  if (kind == Kind::kEndLoad || (kind == Kind::kLoad && job.attempt == 0)) return "";  // it is one transaction
   if (job.has_replaced || has_switched)
     return "It has begun to replace the data. It puts the rest in place, and then starts the tasks." + undo;
   if (is_deletion(job.request) && (kind == Kind::kErase || kind == Kind::kRelease))
@@ -493,6 +511,12 @@ void cancel_job(const DataView& view, const DataRequests& requests, DataBook& bo
 
 void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepResult& result) {
   note_result(view, book, job, result);
+  if (job.step().kind == Kind::kEndLoad) {
+    job.has_replaced = false;
+    job.is_cancelling = true;
+  } else if (job.step().kind == Kind::kLoad && std::exchange(job.is_cancelling, false)) {
+    job.cancelled_by.clear();
+  }
   if (job.is_cancelling) return give_up(view, book, job);
   BackupState& state = book.apps[job.request.app];
   Result<DataSteps> more = DataSteps();
@@ -509,9 +533,10 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
 }
 
 void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::string& why, StepEffect effect) {
-  if (job.is_cancelling) return give_up(view, book, job);
-  const bool is_lost = effect == StepEffect::kUnknown;
   const Kind kind = job.step().kind;
+  if (job.is_cancelling) return kind == Kind::kLoad ? ask_for_rollback(view, book, job) : give_up(view, book, job);
+  if (kind == Kind::kEndLoad) return repeat_load(view, book, job, why);
+  const bool is_lost = effect == StepEffect::kUnknown;
   if (kind == Kind::kDiscard || kind == Kind::kRemove || kind == Kind::kWarmUp) return go_on(view, book, job);
   // PostgreSQL has rolled it back.
   if (kind == Kind::kLoad && !is_lost && effect != StepEffect::kPartial && job.attempt == 0) job.has_replaced = false;

@@ -192,7 +192,8 @@ bool needs_repository(DataStep::Kind kind) {
 }
 
 bool needs_database(DataStep::Kind kind) {
-  return kind == DataStep::kConnect || kind == DataStep::kDump || kind == DataStep::kLoad || kind == DataStep::kTrial;
+  using enum DataStep::Kind;
+  return std::ranges::count(std::array{kConnect, kDump, kLoad, kEndLoad, kTrial}, kind) > 0;
 }
 
 std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs) {

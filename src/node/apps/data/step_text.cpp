@@ -35,6 +35,7 @@ std::string step_text(const DataJob& job) {
       {Kind::kFetch, "Fetching {volumes} to {node}"},
       {Kind::kFetchDump, "Fetching the dump to {node}"},
       {Kind::kLoad, "Loading the database from {node}"},
+      {Kind::kEndLoad, "Rolling back the load from {node}"},
       {Kind::kTrial, "Loading the dump into the scratch database from {node}"},
       {Kind::kSwap, "Replacing the files of {volumes} on {node}"},
       {Kind::kDiscard, "Cleaning up on {node}"},

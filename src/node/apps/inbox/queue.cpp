@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "node/apps/data/restore_deploys.h"
+#include "node/apps/runs/run_services.h"
 #include "node/apps/runs/unfinished_runs.h"
 
 namespace terrace::node {
@@ -103,12 +104,15 @@ class QueueBuilder {
   }
 
   void add_runs() {
+    std::map<std::string, RunTask> tasks = run_tasks(view_.docker);
     for (const Run* run : unfinished_runs(view_.runs, view_.docker)) {
       PendingRequest request = pending_run(*run);
       request.is_stopping = !run->is_active();
       request.doing = request.is_stopping                ? "Stopping its task, within its stop_grace_period"
                       : run->state == RunState::kRunning ? "Running on " + run->instance
                                                          : "Starting its task";
+      if (const std::string& error = tasks[run->name()].error; run->state == RunState::kPending && !error.empty())
+        request.doing = "Waiting: " + error;
       entries_.push_back({std::move(request), true});
     }
     for (const Run& run : view_.requested_runs) {

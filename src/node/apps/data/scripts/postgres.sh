@@ -247,6 +247,7 @@ dumped_settings() {
       if (!is_kept) print "the setting " name >>"/tmp/left"
       $0 = "ALTER DATABASE :\"DBNAME\" SET " $0
     }
+    !is_open && imports && /^ALTER ROLE .* IN DATABASE .* SET / { sub(/ TO .*/, ""); print >>"/tmp/left" }
     is_open { if (is_kept) print; quotes += gsub(/\047/, "&"); is_open = quotes % 2 }'
 }
 
@@ -300,18 +301,20 @@ check_row_security() {
     fail "the administrator must first create these roles, which the dump's policies name: $(some_of /tmp/found)"
 }
 
-# Reads a dump's SQL. Prints the bytes that its rows and indexes may take, how many tables have rows to copy, and how
-# many lists of rows end. PostgreSQL compresses a long row.
+# Reads a dump's SQL. Prints the bytes that its rows and indexes may take, how many tables have rows to copy, how many
+# lists of rows end, and how many large objects get no content. PostgreSQL compresses a long row.
 measure() {
   awk 'in_rows && $0 == "\\." { in_rows = 0; ends++; rows[table] = NR - first; next }
     { size = length($0); bytes += 28 + (size > 2000 ? size / 2 : size) }
     in_rows { next }
     /^-- Data for Name: / { has_data = 1 }
     /^COPY .* FROM stdin;$/ && has_data { in_rows = 1; copies++; table = $2; first = NR; has_data = 0 }
+    /^SELECT pg_catalog.lo_create\(/ { unfilled++ }
+    /^SELECT pg_catalog.lo_open\(/ { unfilled-- }
     /^ALTER TABLE ONLY / { table = $4 }
     /^CREATE (UNIQUE )?INDEX / { sub(/.* ON (ONLY )?/, ""); bytes += 8192 + 40 * rows[$1] }
     /^    ADD CONSTRAINT .* (PRIMARY KEY|UNIQUE|EXCLUDE) / { bytes += 8192 + 40 * rows[table] }
-    END { printf "%.0f %d %d\n", bytes, copies, ends }'
+    END { printf "%.0f %d %d %d\n", bytes, copies, ends, unfilled }'
 }
 
 # Reads all of the dump, and sets `need`.
@@ -328,9 +331,11 @@ check_whole() {
   { read_archive --file=- 2>/tmp/errors && touch /tmp/read; } | measure >/tmp/measured
   [ -e /tmp/read ] || [ -s /tmp/errors ] || fail "the dump can't be read: pg_restore did not reach its end in time"
   [ -e /tmp/read ] || fail "the dump can't be read: $(sed 's/^pg_restore: error: //; q' /tmp/errors)"
-  read -r need copies ends </tmp/measured
+  read -r need copies ends unfilled </tmp/measured
   # pg_restore passes on what a folder's files have.
-  [ ! -d "$archive" ] || [ "$copies" = 0 ] ||
+  [ -d "$archive" ] || return 0
+  [ "$unfilled" -le 0 ] || fail "the dump can't be read: its list of large objects is cut off"
+  [ "$copies" = 0 ] ||
     [ "$ends" -ge "$(read_archive --list | grep -c '^[0-9; ]* TABLE DATA ')" ] ||
     fail "the dump can't be read: a file with the rows of a table is cut off"
 }
@@ -355,8 +360,11 @@ check_room() {
   taken=$(taken_bytes)
   room=$((STORAGE_BYTES * 9 / 10 - taken))
   [ "$need" -le "$room" ] ||
-    fail "the load needs about $((need >> 20)) MiB next to the present data, and the database server has" \
-      "$((room > 0 ? room >> 20 : 0)) MiB to spare. $(more_storage $((taken + need)))"
+    fail "the load needs about $(((need >> 20) + 1)) MiB. The server's data and log take $((taken >> 20)) of its" \
+      "$((STORAGE_BYTES >> 20)) MiB, and a tenth must stay free. $(more_storage $((taken + need)))"
+  [ "$(sql --command="SELECT 1 IN (datconnlimit, rolconnlimit) FROM pg_database, pg_roles
+    WHERE datname = current_database() AND rolname = SESSION_USER")" = f ] ||
+    fail "the database or its login has CONNECTION LIMIT 1. Raise it: a second connection watches the server's disk"
 }
 
 # The checks of a restore, an import and a trial. The application still runs.
@@ -375,21 +383,24 @@ check() {
   check_room
 }
 
+end_loading_sessions() {
+  sql --command="SET ROLE NONE; SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+    WHERE usename = SESSION_USER AND application_name = 'terrace-load'"
+}
+
 # watch_room COMMAND...: ends the sessions that load while the command fails with 1. /tmp/full shows that.
 watch_room() {
   export PGAPPNAME=terrace-watch
   while sleep 1; do
     "$@" || [ $? != 1 ] || {
       touch /tmp/full
-      sql --command="SET ROLE NONE; SELECT pg_terminate_backend(pid) FROM pg_stat_activity
-        WHERE usename = SESSION_USER AND application_name = 'terrace-load'" || true
+      end_loading_sessions || true
     }
   done
 }
 
 # start_watch COMMAND...
 start_watch() {
-  export PGAPPNAME=terrace-load
   watch_room "$@" >/dev/null 2>&1 &
   watcher=$!
   trap 'kill $watcher 2>/dev/null' EXIT
@@ -416,12 +427,15 @@ load() {
   publications >/tmp/publications
   choose_entries
   drop_script >/tmp/drop
-  echo 'BEGIN;' >/tmp/first # only the script's last line commits it
+  # Only the script's last line commits it. end_load() finds the transaction's ID on the disk.
+  printf '%s\n' "BEGIN; SELECT pg_current_xact_id() \\g database.transaction" '\! sync -f .' >/tmp/first
+  export PGAPPNAME=terrace-load
   [ -z "${STORAGE_BYTES:-}" ] || start_watch server_has_room
   if ! replace_objects --single-transaction; then
     grep -q '^HINT: .*max_locks_per_transaction' /tmp/loaded || fail_load 1
     # The server can't lock so many tables at once. Nothing is dropped while an extension is missing.
     try_extensions || exit 1
+    touch database.partly && sync -f .
     query "SELECT format('DROP TABLE IF EXISTS %s CASCADE;', oid::regclass) FROM pg_class
       WHERE relowner IN (TABLE me) AND relkind = 'r' AND relpersistence <> 't' AND oid NOT IN (TABLE in_extensions)" \
       >/tmp/first
@@ -434,6 +448,21 @@ load() {
   warn "These tables were not restored, because another role owns them" /tmp/kept
   warn "Add the application's tables to these publications again" /tmp/publications
   echo "result identity="
+}
+
+# The load's run has ended, but the server may still work for it. Succeeds only if the data is as it was.
+end_load() {
+  [ ! -e database.partly ] || fail "it has too many tables for one transaction, and has replaced some"
+  [ -s database.transaction ] || return 0
+  for _ in $(seq 600); do
+    end_loading_sessions >/dev/null
+    case $(sql --command="SELECT pg_xact_status('$(cat database.transaction)')") in
+      aborted) return 0 ;;
+      committed) fail "it had been committed before the cancel" ;;
+    esac
+    sleep 0.2
+  done
+  fail "the server has not rolled it back"
 }
 
 scratch_has_room() {
@@ -449,6 +478,7 @@ trial() {
   check
   drop_script >/tmp/drop
   : >/tmp/first
+  export PGAPPNAME=terrace-load
   start_watch scratch_has_room
   if replace_objects; then return; fi
   [ -e /tmp/full ] || fail_load 1
@@ -461,5 +491,6 @@ case $1 in
   connect) check ;;
   dump) dump ;;
   load) load ;;
+  end-load) end_load ;;
   trial) trial ;;
 esac
