@@ -134,7 +134,7 @@ class Account:
 
     def check(self, call: Call, request: Request) -> None:
         """Raises AWS's error if this account cannot run the request."""
-        self.organization.check(call)
+        self.organization.check(call, request.region)
         if call.operation == "RunInstances":
             count = 0 if call.asked.get("DryRun") else call.asked["MinCount"]  # a dry run does not check the quota
             if rejection := self.launch_error(aws(call, "ec2"), launched(call).get("InstanceType", "m1.small"), count):

@@ -8,6 +8,7 @@ from .strict_conditions import launched, template_data
 from .strict_models import Rejected
 
 BY_POLICY = "You are not authorized to perform this operation, with an explicit deny in a service control policy."
+GLOBAL_SERVICES = ("iam", "sts", "route53", "freetier")
 UNUSABLE_KEY = "Client.InvalidKMSKey.InvalidState: The KMS key provided is in an incorrect state"
 
 
@@ -17,6 +18,8 @@ class Organization:
     required_tag: str = ""  # of new VPCs, instances and volumes
     required_boundary: str = ""  # of new roles
     disk_key: str = ""  # the default key for EBS, which Auto Scaling may not use
+    # As for an account from AWS's newer sign-up: "Managed policies for your organization", Account Management guide.
+    only_region: str = ""  # it also denies IAM's identity providers
 
     def set_rules(self, text: str) -> None:
         vars(self).update(vars(Organization(**json.loads(text))))
@@ -29,9 +32,12 @@ class Organization:
         lacks_tag = self.required_tag and any((each, self.required_tag) not in tags for each in tagged)
         return not lacks_tag and not (self.requires_imdsv2 and allows_imdsv1)
 
-    def check(self, call: Call) -> None:
+    def check(self, call: Call, region: str) -> None:
         if self == Organization():
             return
+        is_elsewhere = region != self.only_region and call.service not in GLOBAL_SERVICES
+        if self.only_region and (is_elsewhere or (call.service == "iam" and "Provider" in call.operation)):
+            raise Rejected("UnauthorizedOperation" if call.service == "ec2" else "AccessDenied", BY_POLICY)
         if call.operation == "CreateVpc" and not self.allows(call.asked, "vpc"):
             raise Rejected("UnauthorizedOperation", BY_POLICY)
         if call.operation == "RunInstances" and not self.allows(launched(call), "instance", "volume"):

@@ -36,6 +36,9 @@ constexpr const char* kBlockedAccount =
 constexpr const char* kNoCapacity =
     "AWS has no free capacity for this instance type in that zone. Try again later, or choose another type in "
     "cluster.tfvars.";
+constexpr const char* kNoDatabaseCapacity =
+    "RDS has no free capacity for this instance class in the VPC's zones. Try again later, or choose another class, "
+    "such as db.t4g.micro in place of db.t3.micro; in a cluster, set rds_instance_class in cluster.tfvars.";
 constexpr const char* kWithdrawnImage =
     "This image does not exist in this region. In a cluster, run \"terrace up\" again: it replaces a withdrawn image "
     "with the newest one of the channel.";
@@ -81,6 +84,10 @@ constexpr Advice kAdvice[] = {
     // Permissions and credentials.
     {"AuthFailure", "The account may not use this image. Choose another one, or ask its owner to share it.", "*",
      "not authorized for image"},
+    {"*",
+     "The account's organization denies even this read, so it may allow only other regions. Choose one of those; in a "
+     "cluster, set region in cluster.tfvars. Otherwise ask the organization's administrators.",
+     "Describe*", "service control policy"},
     {"AccessDenied",
      "The credentials lack the permission {permission}, or a policy denies it. If the account requires a permissions "
      "boundary for new roles, set permissions_boundary; in a cluster, in cluster.tfvars. Otherwise attach the policy "
@@ -115,8 +122,9 @@ constexpr Advice kAdvice[] = {
      "MaximumNumberOf* MaxSpotInstanceCountExceeded",
      "The account has reached its quota. Delete unused resources, or request a higher quota in the AWS console under "
      "Service Quotas. Then run the same command again: it continues from here."},
-    {"InsufficientInstanceCapacity InsufficientHostCapacity InsufficientDBInstanceCapacity* SpotMaxPriceTooLow",
-     kNoCapacity},
+    {"InsufficientDBInstanceCapacity*", kNoDatabaseCapacity},
+    {"InvalidVPCNetworkStateFault", kNoDatabaseCapacity, "*", "sufficient capacity"},
+    {"InsufficientInstanceCapacity InsufficientHostCapacity SpotMaxPriceTooLow", kNoCapacity},
 
     // Names.
     {"BucketAlreadyExists",

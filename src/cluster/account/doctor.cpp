@@ -16,6 +16,7 @@
 #include "base/json_fields.h"
 #include "base/shell.h"
 #include "cluster/account/alarms.h"
+#include "cluster/account/denied_regions.h"
 #include "cluster/account/doctor_capacity.h"
 #include "cluster/account/doctor_names.h"
 #include "cluster/account/listed_applications.h"
@@ -94,6 +95,10 @@ class Examination {
 
   Task<std::vector<Finding>> run() {
     co_await clock();
+    if (std::optional<Finding> denied = co_await examine_own_region(backend_)) {
+      findings_.push_back(std::move(*denied));
+      co_return std::move(findings_);  // each other check would fail, too
+    }
     co_await zones();
     co_await backup_region();
     co_await images();
@@ -230,6 +235,8 @@ class Examination {
       co_return found(Finding::Level::kError, "backups", "the nodes' restic does not know the region " + region,
                       "Set another region in backups.");
     if (region == backend_.region()) co_return;
+    if (std::optional<Finding> denied = co_await examine_backup_region(backend_, region))
+      co_return findings_.push_back(std::move(*denied));
     const aws::ApiResult response =
         co_await backend_.client().call("sts", "GetCallerIdentity", Json::object(), options);
     if (response) co_return found(Finding::Level::kOk, "backups", region + " is enabled");
@@ -449,7 +456,7 @@ class Examination {
       const bool is_dry_run = trial.params.contains("DryRun");
       const aws::ApiResult response = co_await call(trial.service, trial.operation, std::move(trial.params));
       if (response || response.error().code == "DryRunOperation") ++tried;
-      if (!response && response.error().message.find("service control policy") != std::string::npos)
+      if (!response && is_denied_by_organization(response.error()))
         found(Finding::Level::kError, "permissions", "a policy of the account's organization denies " + operation,
               "If it requires tags, set them as tags in cluster.tfvars. Otherwise ask the organization's "
               "administrators.");

@@ -7,6 +7,7 @@
 #include "aws/provider/tags.h"
 #include "aws/provider/values.h"
 #include "base/json_fields.h"
+#include "cluster/account/denied_regions.h"
 
 namespace terrace::cluster {
 
@@ -36,6 +37,10 @@ Task<std::optional<Finding>> examine_github_provider(aws::Backend& backend, cons
                                       backend.partition().id, backend.account_id);
   nlohmann::json params = {{"OpenIDConnectProviderArn", arn}};
   const aws::ApiResult found = co_await backend.client().call("iam", "GetOpenIDConnectProvider", std::move(params));
+  if (!found && is_denied_by_organization(found.error()))
+    co_return Finding{Finding::Level::kError, "github", "the account's organization denies identity providers",
+                      "Remove github from applications in cluster.tfvars. With deployment_user = true, a CI job can "
+                      "deploy with an access key."};
   if (!found && found.error().code != "NoSuchEntity")
     co_return Finding{Finding::Level::kWarning, "github",
                       "Cannot read the identity provider for GitHub: " + found.error().describe(),

@@ -266,6 +266,25 @@ class Rules(Case):
         self.say("plan -detailed-exitcode existing")
         self.say("plan -detailed-exitcode all", 2)
 
+    def errors(self) -> list[str]:
+        return [
+            each["name"] for each in json.loads(self.say("doctor -json", 1))["findings"] if each["level"] == "error"
+        ]
+
+    def test_a_region_that_the_organization_denies_is_named_once(self) -> None:
+        self.begin("backups", "applications")
+        self.moto.set_organization(only_region="us-east-2")
+        self.assertEqual(self.errors(), ["region"])
+        self.assertIn("other regions", self.say("up -auto-approve worker", 1))
+        new = "new ../site -input=false -domain=none -app=shop -region=us-west-2 -allow-ssh-cidr=192.0.2.1/32"
+        for line, code in (new, 0), ("-chdir=../site up -auto-approve", 1):
+            self.assertEqual(self.say(line, code).count("other regions"), 1, line)
+        self.moto.set_organization(only_region=world.REGION)
+        self.set(
+            backups='{ region = "us-east-2" }', applications='{ shop = { github = "repo:a/b:ref:refs/heads/main" } }'
+        )
+        self.assertEqual(self.errors(), ["backups", "github"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -56,7 +56,7 @@ class Settings(PostgresCase):
         return [{name: values[i % len(values)] for name, values in choices.items()} for i in range(count)]
 
     def configure(self, target: str, settings: dict[str, str]) -> None:
-        lines = (f"ALTER {target} SET \"{name}\" = $v${value}$v$;" for name, value in settings.items())
+        lines = (f'ALTER {target} SET "{name}" = $v${value}$v$;' for name, value in settings.items())
         self.sql("SET client_min_messages = error; BEGIN;" + "".join(lines) + "COMMIT", "admin", "postgres")
 
     def reset(self) -> None:

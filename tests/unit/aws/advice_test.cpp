@@ -55,6 +55,12 @@ TEST(Advice, NamesTheVariableThatTheFreePlanNeeds) {
               HasSubstr("rds_instance_class"));
 }
 
+TEST(Advice, NamesTheVariableForADatabaseWithoutCapacity) {
+  for (const char* code : {"InsufficientDBInstanceCapacity", "InvalidVPCNetworkStateFault"})
+    EXPECT_THAT(advice_on(code, "rds:CreateDBInstance", "no zones with sufficient capacity"),
+                HasSubstr("rds_instance_class"));
+}
+
 TEST(Advice, IsTheSameForACallAndForAFailedLaunch) {
   const struct {
     const char *code, *message, *advised;

@@ -8,6 +8,7 @@
 #include "cli/commands/cluster/new_command.h"
 #include "cli/run/aws_access.h"
 #include "cli/run/variable_questions.h"
+#include "cluster/account/denied_regions.h"
 #include "cluster/apps/app_listing.h"
 #include "cluster/directory/new_cluster.h"
 #include "cluster/names/dns_choice.h"
@@ -136,6 +137,8 @@ Result<std::map<std::string, std::string>> NewSite::values(const std::string& re
   } else {
     values["allowed_account_ids"] = fmt::format(R"(["{}"])", backend->account_id);
     remarks_.push_back(fmt::format("The cluster goes into the account {}, in {}.", backend->account_id, region));
+    if (const std::optional<cluster::Finding> denied = context_.loop.run(cluster::examine_own_region(*backend)))
+      remarks_.push_back(fmt::format("But {}. {}", denied->text, denied->fix));
     if (is_on_free_plan(access.host, *backend)) {
       values["rds_backup_days"] = "1";
       remarks_.emplace_back("On its Free plan, RDS keeps backups for one day.");
