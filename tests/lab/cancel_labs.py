@@ -45,6 +45,13 @@ class Cancelling(BackupCase):
         self.assertEqual(self.as_json("apps")["applications"], [], "the older restore does not undo the removal")
         self.deploy_writers()
         self.assert_has(early)
+        self.a_removal_leaves_no_task_of_a_run()
+
+    def a_removal_leaves_no_task_of_a_run(self) -> None:
+        self.terrace("apps", "run", "-detach", "-entrypoint=sh -c", "shop", "sqlite", "--", STUBBORN)
+        until("the run has its task", lambda: self.containers("shop_run"), 120)
+        self.terrace("apps", "remove", "-auto-approve", "shop")
+        self.assertEqual(self.containers("shop_run"), {})
 
     def a_cancelled_restore_keeps_each_write(self) -> None:
         written = self.writers.until_written()

@@ -89,8 +89,10 @@ Result<std::optional<std::string>> outcome_of(Apps& apps, const AppsReport& repo
   if (request.type == PendingRequest::kJob) {
     const DataJobReport* job = find_job(report, request.app, request.id);
     if (job == nullptr || job->state == DataJobState::kActive) return Outcome();
-    if (!job->cancelled_by.empty()) return Outcome(job->cancelled_by);
-    return too_late(request, job->error.empty() ? "It has succeeded." : "It has failed. " + job->error);
+    if (job->cancelled_by.empty())
+      return too_late(request, job->error.empty() ? "It has succeeded." : "It has failed. " + job->error);
+    for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
+    return Outcome(job->cancelled_by);
   }
   if (request.type == PendingRequest::kRun) {
     const Run* run = find_run(report, request.app, request.id);

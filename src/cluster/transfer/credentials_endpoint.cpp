@@ -17,7 +17,7 @@ Task<node::Page> credentials_page(Host host, aws::CredentialsProvider& credentia
   if (!is_allowed) co_return node::Page();
   const aws::CredentialsResult keys = co_await credentials.credentials();
   if (!keys.ok()) {
-    host.reporter.note_once("The AWS credentials can't be renewed: " + keys.error().message);
+    host.reporter.note_once("The AWS credentials can't be renewed: " + keys.error().describe());
     co_return node::Page{503, "text/plain", ""};
   }
   const Duration end = keys->expires.value_or(host.loop.clock().wall() + std::chrono::hours(1));

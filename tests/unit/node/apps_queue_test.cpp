@@ -1,4 +1,5 @@
 // Tests the order of an application's requests: deploys, runs and jobs.
+#include "node/apps/deploy/step.h"
 #include "node/apps/inbox/queue.h"
 
 #include <algorithm>
@@ -130,6 +131,24 @@ TEST(AppsQueue, ARestoreWaitsUntilTheTaskOfACancelledRunHasEnded) {
   EXPECT_THAT(world.awaited_by("restore"), ElementsAre("run"));
   task.state = TaskState::kShutdown;
   EXPECT_THAT(world.awaited_by("restore"), IsEmpty());
+}
+
+TEST(AppsQueue, ARemovalWaitsUntilTheTaskOfARunHasEnded) {
+  QueueWorld world;
+  world.send("run");
+  RunView view = run_view(world.requested_runs);
+  const RunBook runs = next_run_step({}, view, {}).book;
+  view.apps.clear();
+  AppView app;
+  app.desired.emplace().is_removed = true;
+  app.record.emplace();
+  for (const bool is_live : {true, false}) {
+    view.tasks["shop_run_run"] = {.state = RunTask::State::kRunning, .is_live = is_live};
+    const RunStep step = next_run_step({}, view, runs);
+    EXPECT_THAT(is_live ? step.stop : step.remove, ElementsAre("shop_run_run"));
+    app.has_live_runs = is_live;
+    EXPECT_EQ(next_step(app).move, is_live ? AppMove::kWriteRecord : AppMove::kDeleteRecord);
+  }
 }
 
 TEST(AppsQueue, AnAcceptedRunIsNeverDropped) {

@@ -380,6 +380,19 @@ TEST(DataJobs, ACancelledLoadIsRepeatedUnlessTheServerHasRolledItBack) {
   }
 }
 
+TEST(DataJobs, ACleanupWaitsForItsNodeAndWarnsIfItFails) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.run_until(kDiscard,
+                  {{"job", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
+  for (SwarmNode& node : world.docker.nodes) node.state = SwarmNode::State::kDown;
+  EXPECT_FALSE(may_run(world.view(), world.book.jobs.back()).value());
+  world.now += kHour;
+  EXPECT_FALSE(may_run(world.view(), world.book.jobs.back()).ok());
+  world.broken = kDiscard;
+  EXPECT_FALSE(world.finish(0).warnings.empty());
+}
+
 TEST(DataJobs, RequestsBeginInTheirOrderHoweverLongTheyWait) {
   DataWorld world(1);
   DataRequests requests;

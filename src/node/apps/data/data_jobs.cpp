@@ -30,6 +30,7 @@ constexpr int64_t kRequestLifeSeconds = 3600;                      // until a le
 constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;       // so that no request is taken twice
 constexpr int64_t kRestoreKeptSeconds = 24 * kRequestLifeSeconds;  // so that its repetition is recognized
 constexpr int64_t kNodeWaitSeconds = 300;                          // enough for a reboot, or for a new instance
+constexpr int64_t kCleanupWaitSeconds = 90;                        // for a node to report to a new leader
 constexpr int64_t kRepeatDelaySeconds = 15;
 constexpr uint64_t kMaxAttempts = 3;
 constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
@@ -537,6 +538,11 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (job.is_cancelling) return kind == Kind::kLoad ? ask_for_rollback(view, book, job) : give_up(view, book, job);
   if (kind == Kind::kEndLoad) return repeat_load(view, book, job, why);
   const bool is_lost = effect == StepEffect::kUnknown;
+  if (kind == Kind::kDiscard && view.node_of(job.step().instance) != nullptr)
+    job.warnings.push_back(
+        fmt::format("{} may keep the fetched files until the next restore, because the cleanup has "
+                    "failed: {}.",
+                    job.step().instance, why));
   if (kind == Kind::kDiscard || kind == Kind::kRemove || kind == Kind::kWarmUp) return go_on(view, book, job);
   // PostgreSQL has rolled it back.
   if (kind == Kind::kLoad && !is_lost && effect != StepEffect::kPartial && job.attempt == 0) job.has_replaced = false;
@@ -639,8 +645,9 @@ Result<bool> may_run(const DataView& view, const DataJob& job) {
   TRY(check_overwritten(view, job));
   if (view.is_ready(instance))
     return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
-  const bool is_urgent =
-      (is_move(job) && job.holds) || job.step().kind == Kind::kDiscard || job.step().kind == Kind::kWarmUp;
+  const bool gives_up_cleanup =
+      job.step().kind == Kind::kDiscard && (waited >= kCleanupWaitSeconds || view.node_of(instance) == nullptr);
+  const bool is_urgent = (is_move(job) && job.holds) || gives_up_cleanup || job.step().kind == Kind::kWarmUp;
   if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && view.node_of(instance) != nullptr)))
     return false;
   return Failure{fmt::format("the node is {}", view.node_of(instance) == nullptr ? "gone" : "not ready")};

@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/deploy/cleanup.h"
+#include "node/apps/runs/unfinished_runs.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -132,6 +133,8 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
     view.services = observed_.services(app);
     view.awaits_proxies = proxies.may_miss(view.services);
     view.closed_ports = observed_.closed_ports(app);
+    view.has_live_runs = view.desired->is_removed && runs != nullptr &&
+                         std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
     view.now = now();
     view.listing = listing_of(app);
     if (const AppRecord* record = observed_.record(app)) {

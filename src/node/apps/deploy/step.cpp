@@ -429,6 +429,9 @@ AppStep next_step(const AppView& view) {
     record.stage = AppStage::kWhole;
     record.is_wave = false;
     record.waits.reset();
+    // Docker would give the subnet of such a task's network to another application.
+    if (view.has_live_runs)
+      return view.record == record ? AppStep{} : AppStep{AppMove::kWriteRecord, std::move(record)};
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
   // A later request waits until the migrations have ended.

@@ -28,6 +28,7 @@ struct AppView {
   std::string listing = {};                              // as in AppRecord, but the current one
   bool awaits_proxies = false;                           // ProxyStates::may_miss() its services
   std::map<std::string, std::string> closed_ports = {};  // ObservedState::closed_ports()
+  bool has_live_runs = false;
 };
 
 enum class AppMove : uint8_t {

@@ -7,6 +7,7 @@
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/output/output_file.h"
+#include "node/apps/runs/unfinished_runs.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volumes.h"
 
@@ -17,7 +18,8 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr int kStartFailed = 128;  // Docker's own code for a container that it could not start, as on a full disk
-constexpr int kKilled = 137;       // the exit code after SIGKILL, as for lack of memory
+constexpr uint64_t kLongestGraceNanoseconds = 300'000'000'000;  // nothing but its end lets a cancel succeed
+constexpr int kKilled = 137;                                    // the exit code after SIGKILL, as for lack of memory
 
 // Its service's names must lead a run to that service, and not to itself. See app/versions/defaults.h.
 void drop_own_names(const Service& service, Json& task) {
@@ -59,6 +61,8 @@ Json run_spec(const Run& run, const Service& service) {
   Json& container = task["ContainerSpec"];
   container["Healthcheck"] = {{"Test", Json::array({"NONE"})}};
   container["Labels"][kRunLabel] = run.id;
+  if (number_at(container, "StopGracePeriod") > kLongestGraceNanoseconds)
+    container["StopGracePeriod"] = kLongestGraceNanoseconds;
   if (!run.entrypoint.empty()) {
     container["Command"] = run.entrypoint;
     container.erase("Args");  // as in `docker compose run`
@@ -90,6 +94,7 @@ std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
     by_id[service.id] = &run;
   }
   if (runs.empty()) return runs;
+  for (const std::string& name : live_runs(docker)) runs.at(name).is_live = true;
   std::map<std::string, std::string> instances = instances_by_node(docker.nodes);
   for (const SwarmTask& task : docker.tasks) {
     const auto run = by_id.find(task.service_id);

@@ -209,7 +209,8 @@ class RunPlanner {
           is_superseded || run->kind == RunKind::kData ? kScheduledServiceKeptSeconds : kServiceKeptSeconds;
       // Its job has yet to read its result.
       const bool is_wanted = view_.data_runs && std::ranges::count(*view_.data_runs, run->name(), &Run::name) > 0;
-      if (!policy_.keep_ended_services || !has_owner(*run) || (view_.now - run->ended >= lifetime && !is_wanted)) {
+      const bool is_orphan = !has_owner(*run) && !task->second.is_live;
+      if (!policy_.keep_ended_services || is_orphan || (view_.now - run->ended >= lifetime && !is_wanted)) {
         step_.remove.push_back(run->name());
       } else if (task->second.state != RunTask::State::kEnded && !task->second.is_stopped) {
         step_.stop.push_back(run->name());

@@ -24,6 +24,7 @@ struct RunTask {
   std::string instance = {};
   std::optional<int> exit_code = {};  // nullopt if no container ran
   std::string error = {};
+  bool is_live = false;  // see live_runs()
 };
 
 struct RunApp {
