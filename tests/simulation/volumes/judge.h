@@ -43,11 +43,15 @@ class Judge {
   void excuse(const std::string& volume) {
     lines_.erase(volume);
     may_be_stale_.insert(volume);
+    given_up_.insert(volume);
   }
 
-  // The copy begins a new line. That is never the single machine's, unless it is still open which line is.
+  // The copy begins a new line. That is never the single machine's, unless it is still open which line is, or the
+  // services have gone on with this copy after a loss.
   void replace_further_copy(const std::string& volume, Mark& mark) {
-    const bool is_open = lines_of(volume).size() > 1 && lines_of(volume).contains(mark.line);
+    const bool is_open =
+        (lines_of(volume).size() > 1 || given_up_.contains(volume)) && lines_of(volume).contains(mark.line);
+    replaced_.emplace(volume, mark.line);
     mark = {++counter_, 0};
     if (is_open) lines_[volume].insert(mark.line);
   }
@@ -57,12 +61,16 @@ class Judge {
     return lines_.contains(volume) ? lines_.at(volume) : std::set<int>();
   }
   void expect(const std::string& volume, const std::set<int>& lines) {
+    given_up_.erase(volume);
     lines_[volume] = lines;
     if (lines.empty()) lines_.erase(volume);
   }
-  void rewind(const std::string& volume, Mark mark) { latest_[{volume, mark.line}] = mark.write; }
+  void rewind(const std::string& volume, Mark mark) {
+    latest_[{volume, mark.line}] = mark.write;
+    replaced_.erase({volume, mark.line});
+  }
   bool is_latest(const std::string& volume, Mark mark) {
-    return mark.line != 0 && latest_[{volume, mark.line}] == mark.write;
+    return mark.line != 0 && !replaced_.contains({volume, mark.line}) && latest_[{volume, mark.line}] == mark.write;
   }
 
  private:
@@ -71,6 +79,8 @@ class Judge {
   std::map<std::string, std::set<int>> lines_;
   std::map<std::pair<std::string, int>, int> latest_;
   std::set<std::string> may_be_stale_;
+  std::set<std::string> given_up_;                  // and not restored since
+  std::set<std::pair<std::string, int>> replaced_;  // the lines that a restore has ended
 };
 
 }  // namespace terrace::simulation

@@ -105,7 +105,8 @@ void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted
   if (records.contains(app) ? records.at(app).request == wanted.request : wanted.is_removed) return;
   // It may take the place of a deploy that has not ended, also of one that a restore needs.
   const DataJob* job = job_of(app);
-  const bool is_for_job = job != nullptr && (job->has_replaced || !job->request.first.version.empty());
+  const bool is_for_job = job != nullptr && (job->has_replaced || job->step().kind == DataStep::kRedeploy ||
+                                             !job->request.first.version.empty());
   if (view().is_settled(app) && !is_for_job && wanted.request != wanted.job) note_effect(pending_change(app, wanted));
   if (wanted.is_removed) {
     records.erase(app);
