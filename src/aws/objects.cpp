@@ -44,15 +44,13 @@ Task<Result<std::optional<StoredObject>, ApiError>> read_object(S3Caller s3, std
                                                                 Json more) {
   const bool is_current = !more.contains("VersionId");
   Json params = request(bucket, key, std::move(more));
-  ApiResult answer = co_await call_s3(s3, "GetObject", std::move(params));
+  ApiResult answer = co_await call_s3(s3, "GetObject", params);
+  Listing listing = Listing::kUnknown;
+  if (!answer && is_current) listing = co_await explain_denial(s3, bucket, key, answer.error());
+  if (listing == Listing::kListed) answer = co_await call_s3(s3, "GetObject", params);
   std::optional<StoredObject> found;
-  if (!answer) {
-    if (is_absent(answer.error())) co_return found;
-    bool is_missing = false;
-    if (is_current) is_missing = co_await is_denied_as_missing(s3, bucket, key, answer.error());
-    if (!is_missing) co_return Failure<ApiError>{answer.error()};
-    co_return found;
-  }
+  if (!answer && (listing == Listing::kMissing || is_absent(answer.error()))) co_return found;
+  if (!answer) co_return Failure<ApiError>{answer.error()};
   found.emplace();
   found->body = base64_decode(text_at(*answer, "Body")).value_or("");
   found->etag = text_at(*answer, "ETag");
@@ -167,15 +165,16 @@ Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::
   co_return keys;
 }
 
-Task<bool> is_denied_as_missing(S3Caller s3, std::string bucket, std::string key, ApiError error) {
-  if (error.code != "AccessDenied") co_return false;
+Task<Listing> explain_denial(S3Caller s3, std::string bucket, std::string key, ApiError error) {
+  if (error.code != "AccessDenied") co_return Listing::kUnknown;
   Json params = Json::object();
   params["Bucket"] = bucket;
   params["MaxKeys"] = 1;
   const ApiResult whole = co_await call_s3(s3, "ListObjectsV2", std::move(params));
-  if (whole.ok() || whole.error().code != "AccessDenied") co_return false;
+  if (whole.ok() || whole.error().code != "AccessDenied") co_return Listing::kUnknown;
   const Result<std::vector<std::string>, ApiError> keys = co_await list_objects(s3, std::move(bucket), key);
-  co_return keys.ok() && !std::ranges::binary_search(*keys, key);
+  if (!keys.ok()) co_return Listing::kUnknown;
+  co_return std::ranges::binary_search(*keys, key) ? Listing::kListed : Listing::kMissing;
 }
 
 }  // namespace terrace::aws

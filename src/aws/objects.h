@@ -47,7 +47,9 @@ Task<Result<bool, ApiError>> remove_object(S3Caller s3, std::string bucket, std:
 Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::string bucket, std::string prefix);
 
 // S3 says that an object is missing only to a caller who may list the whole bucket, and denies the request to others.
-// Returns whether a listing of the key alone shows that `error`, of GetObject, means that.
-Task<bool> is_denied_as_missing(S3Caller s3, std::string bucket, std::string key, ApiError error);
+// A listing of the key alone shows what `error`, of GetObject, means. An object that is listed may have been written
+// since, so the caller asks for it once more.
+enum class Listing : uint8_t { kUnknown, kMissing, kListed };
+Task<Listing> explain_denial(S3Caller s3, std::string bucket, std::string key, ApiError error);
 
 }  // namespace terrace::aws

@@ -22,14 +22,15 @@ Json address(const std::string& bucket, std::string key) {
 Task<Result<std::optional<StoredObject>>> BucketStore::get(std::string key, size_t max_bytes) {
   aws::CallOptions options;
   if (max_bytes != kNoLimit) options.max_body_bytes = max_bytes + 1;
-  const aws::ApiResult answer = co_await client_.call("s3", "GetObject", address(bucket_, key), std::move(options));
-  if (!answer.ok() && answer.error().code == "NoSuchKey") co_return std::optional<StoredObject>();
-  if (!answer.ok()) {
-    const aws::S3Caller s3{client_};
-    const bool is_missing = co_await aws::is_denied_as_missing(s3, bucket_, key, answer.error());
-    if (is_missing) co_return std::optional<StoredObject>();
-    co_return Failure{to_error_(answer.error())};
-  }
+  aws::ApiResult answer = co_await client_.call("s3", "GetObject", address(bucket_, key), options);
+  const aws::S3Caller s3{client_};
+  aws::Listing listing = aws::Listing::kUnknown;
+  if (!answer.ok()) listing = co_await aws::explain_denial(s3, bucket_, key, answer.error());
+  if (listing == aws::Listing::kListed)
+    answer = co_await client_.call("s3", "GetObject", address(bucket_, key), options);
+  if (!answer.ok() && (listing == aws::Listing::kMissing || answer.error().code == "NoSuchKey"))
+    co_return std::optional<StoredObject>();
+  if (!answer.ok()) co_return Failure{to_error_(answer.error())};
   co_return std::optional(StoredObject{base64_decode(text_at(*answer, "Body")).value_or(""), text_at(*answer, "ETag"),
                                        text_at(*answer, "VersionId"), text_at(*answer, "LastModified")});
 }

@@ -162,6 +162,15 @@ services:
 """
         self.assertIn("of migrate:\n  from the log group\n", self.deploy(job, "shop", migrating, expect=1))
 
+    def test_an_object_that_is_written_just_after_its_denial_is_read(self):
+        """S3 denies the role a missing object."""
+        proxy, job = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint))), self.job("shop")
+        job.environment["AWS_ENDPOINT_URL"] = proxy.endpoint
+        denials = [world.DENIED]
+        proxy.before = lambda _, asked: denials.pop() if denials and asked.path.endswith("apps/status.json") else None
+        self.apps(job, "list")
+        self.assertEqual(denials, [])
+
     def test_the_role_is_refused_everything_else(self):
         job, plain = self.job("shop"), "services: {web: {image: web}}"
         limits = "The role harbor-deploy-shop is only for the application shop"
