@@ -113,6 +113,7 @@ class Life:
         """What `before` says is put in the place of what `path` says, behind our back."""
         other = self.elsewhere("drift-" + path.stem, before)
         other.terrace("apply", "-auto-approve", f"-target={self.kind}.it")
+        self.test.moto.pass_maintenance_window()
         ignored = set(self.rules.get("drift_ignore", {})) | set(self.rules.get("import_ignore", [])) | {"timeouts", "tags"}
         mine, theirs = self.attributes(), other.attributes()
         changed = {name for name in theirs if name not in ignored and self.plain(mine[name]) != self.plain(theirs[name])}

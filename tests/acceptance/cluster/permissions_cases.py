@@ -283,6 +283,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     deploys("apps maintenance -detach shop off"),
     Case("apps logs shop", prints="says hello"),
     deploys("apps run -detach shop web"),
+    Case("apps cancel shop 00000000", codes=(1,), prints="has no request"),
     reads("apps exec -node=i-0 shop web", codes=(1,), prints="No task of web is running"),
     reads("status -html=status.html"),
     reads("status -check worker", codes=(2,), prints="not registered"),

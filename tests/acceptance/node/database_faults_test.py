@@ -24,7 +24,7 @@ class Faults(database_test.Databases):
         self.engine.refuses = None
         self.apps("deploy", "my-shop")
         self.until("the old password is gone", lambda: self.server.query(old).returncode != 0)
-        self.query(self.deployed_url(), "DROP TABLE orders")
+        self.query(self.deployed("db"), "DROP TABLE orders")
 
     def check_options(self):
         before = self.url("user")
