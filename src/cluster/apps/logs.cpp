@@ -128,9 +128,9 @@ class LogListing {
       }
       if (response.is_cut) {
         apps_.reporter.note_once(
-            fmt::format("Lines may be left out: one read takes the last {} lines of a task, and 1 MiB from the nodes. "
+            fmt::format("Lines may be left out: one read takes the last {} of a task, and 1 MiB from the nodes. "
                         "To see more of a service, name it.",
-                        kMaxLogLines));
+                        count_text(kMaxLogLines, "line")));
       } else if (tail == LogOptions().tail &&
                  (reader.has_filled_group_tail() || app::fills_tail(response.lines, tail))) {
         apps_.reporter.note(

@@ -22,6 +22,7 @@ WAITING = [
     "apps maintenance shop on",
     "apps remove -auto-approve shop",
     "apps backup shop",
+    "apps cancel shop 0123abcd",
     "apps volumes delete -auto-approve -allow-data-loss shop_old",
     "apps secret set shop key",
     "updates hold",
@@ -72,7 +73,8 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
         shop |= {"version": wanted["version"], "request": wanted["request"]}
         old = {"name": "shop_old", "app": "shop", "instance": "i-1", "id": "a", "supported": True}
         report = {"time": reports.ago(0), "applications": [shop], "data": {"backups": True, "volumes": [old]}}
-        self.put("apps/status", report | {"features": ["maintenance", "restart", "history"]})
+        report["requests"] = [{"app": "shop", "id": "0123abcd", "type": "run", "kind": "run"}]
+        self.put("apps/status", report | {"features": ["maintenance", "restart", "history", "cancel"]})
         self.put("status", {"time": reports.ago(0), "cluster_id": "1", "leader": "1", "members": [], "updates": {}})
         return str(wanted["version"])
 
