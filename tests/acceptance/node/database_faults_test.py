@@ -49,7 +49,8 @@ class Faults(database_test.Databases):
             self.until(f"{name} is reported", lambda: f"database of {name}: {cause}" in self.problems())  # noqa: B023
         self.assertEqual(self.server.as_superuser("SELECT * FROM pg_authid ORDER BY oid"), roles)
         self.query(self.url("my-shop"))  # it is no longer listed
-        self.apps("secret", "set", "my-shop", "database_url", text="postgres://mine")
+        self.apps("secret", "set", "my-shop", "database_url", text="postgres://me:mine@elsewhere/shop")
+        self.assertEqual(self.deployed("host"), "elsewhere")
 
     def test_the_life_of_a_database(self):
         self.check_creation()
