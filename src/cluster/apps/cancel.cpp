@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/apps/run.h"
 #include "cluster/data_requests.h"
 #include "cluster/pending_requests.h"
 
@@ -23,13 +24,6 @@ Result<std::optional<T>> visible_value(const Apps& apps, const Record<T>& record
   Result<Stored<T>> stored = apps.run("Reading " + record.key, record.read(apps.store(), IfDamaged::kNoValue));
   if (!stored.ok() && stored.error().code == Error::kDenied) return std::optional<T>();
   return TRY(std::move(stored)).value;
-}
-
-const Run* find_run(const AppsReport& report, const std::string& app, const std::string& id) {
-  const AppReport* reported = find_app(report, app);
-  if (reported == nullptr || !reported->runs) return nullptr;
-  const auto found = std::ranges::find(*reported->runs, id, &Run::id);
-  return found == reported->runs->end() ? nullptr : &*found;
 }
 
 const DataJobReport* find_job(const AppsReport& report, const std::string& app, const std::string& id) {

@@ -26,6 +26,13 @@ Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, 
   return run;
 }
 
+const Run* find_run(const AppsReport& report, const std::string& app, const std::string& id) {
+  const AppReport* reported = find_app(report, app);
+  if (reported == nullptr || !reported->runs) return nullptr;
+  const auto found = std::ranges::find(*reported->runs, id, &Run::id);
+  return found == reported->runs->end() ? nullptr : &*found;
+}
+
 Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
   bool has_explained = false;
   WaitNotes notes;
@@ -37,9 +44,7 @@ Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
     TRY(apps.require_recent(report));
     const AppReport* app = find_app(report, run.app);
     if (app == nullptr) return refuse(run.app + " was removed", "Removing an application stops its runs.");
-    for (const Run& each : app->runs.value_or(std::vector<Run>())) {
-      if (each.id == run.id) run = each;
-    }
+    if (const Run* reported = find_run(report, run.app, run.id)) run = *reported;
     if (const PendingRequest* own = find_request(report, run.app, run.id)) {
       for (const std::string& line : notes.news(report, *own)) apps.reporter.note(line);
     }

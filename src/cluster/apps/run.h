@@ -9,6 +9,9 @@
 
 namespace terrace::cluster {
 
+// May return null.
+const Run* find_run(const AppsReport& report, const std::string& app, const std::string& id);
+
 // Stores the request, which has its service, command and entrypoint.
 // If `sources` is not null, it takes where the run's output will be.
 Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, LogSources* sources);

@@ -81,6 +81,10 @@ class RunPlanner {
   // The volumes of a removed application are still moved and deleted.
   bool has_owner(const Run& run) const { return run.kind == RunKind::kData || view_.apps.contains(run.app); }
 
+  bool is_wanted_by_job(const Run& run) const {
+    return view_.data_runs && std::ranges::count(*view_.data_runs, run.name(), &Run::name) > 0;
+  }
+
   void follow(Run& run) const {
     const auto found = view_.tasks.find(run.name());
     if (found == view_.tasks.end()) {
@@ -99,8 +103,7 @@ class RunPlanner {
     const int64_t elapsed = view_.now - run.started;
     const std::string error = found == view_.tasks.end() ? "" : found->second.error;
     if (!has_owner(run)) return end(run, RunState::kFailed, "its application was removed");
-    if (run.kind == RunKind::kData && view_.data_runs &&
-        std::ranges::count(*view_.data_runs, run.name(), &Run::name) == 0)
+    if (run.kind == RunKind::kData && view_.data_runs && !is_wanted_by_job(run))
       return end(run, RunState::kFailed, "its job no longer needs it");
     if (elapsed >= run.timeout)
       return end(run, RunState::kFailed, fmt::format("it was stopped at its timeout of {} s", run.timeout));
@@ -207,10 +210,10 @@ class RunPlanner {
       const bool is_superseded = run->kind == RunKind::kSchedule && !has_later.emplace(run->app, run->service).second;
       const int64_t lifetime =
           is_superseded || run->kind == RunKind::kData ? kScheduledServiceKeptSeconds : kServiceKeptSeconds;
-      // Its job has yet to read its result.
-      const bool is_wanted = view_.data_runs && std::ranges::count(*view_.data_runs, run->name(), &Run::name) > 0;
+      // A job that still wants its run has yet to read the result.
+      const bool has_expired = view_.now - run->ended >= lifetime && !is_wanted_by_job(*run);
       const bool is_orphan = !has_owner(*run) && !task->second.is_live;
-      if (!policy_.keep_ended_services || is_orphan || (view_.now - run->ended >= lifetime && !is_wanted)) {
+      if (!policy_.keep_ended_services || is_orphan || has_expired) {
         step_.remove.push_back(run->name());
       } else if (task->second.state != RunTask::State::kEnded && !task->second.is_stopped) {
         step_.stop.push_back(run->name());

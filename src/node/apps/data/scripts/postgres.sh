@@ -329,7 +329,8 @@ check_whole() {
   fi
   rm -f /tmp/read
   { read_archive --file=- 2>/tmp/errors && touch /tmp/read; } | measure >/tmp/measured
-  [ -e /tmp/read ] || grep -qvx Killed /tmp/errors || fail "the dump can't be read: pg_restore did not reach its end in time"
+  [ -e /tmp/read ] || grep -qvx Killed /tmp/errors ||
+    fail "the dump can't be read: pg_restore did not reach its end in time"
   [ -e /tmp/read ] || fail "the dump can't be read: $(sed 's/^pg_restore: error: //; q' /tmp/errors)"
   read -r need copies ends unfilled </tmp/measured
   # pg_restore passes on what a folder's files have.
