@@ -1,5 +1,5 @@
-"""The versions of Docker, HAProxy, PostgreSQL, restic and Ignition that real nodes use, for the lab and the tests.
-They are unpacked, not installed.
+"""The versions of Docker, HAProxy, PostgreSQL, restic, BusyBox and Ignition that real nodes use, for the lab and the
+tests. They are unpacked, not installed.
 BIN has a link to each, and goes first on PATH: without a link, Debian 12's program runs."""
 
 import contextlib
@@ -21,6 +21,7 @@ DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "do
 POSTGRESQL = "17"
 OTHER_POSTGRESQL = ("15", "16", "18")  # for the tests of dumps
 RESTIC = "0.18"
+BUSYBOX_SUITE = "trixie"  # has 1.37, as Alpine has in the images of restic and PostgreSQL
 IGNITION = "v2.24.0"
 
 
@@ -61,10 +62,10 @@ def use_own_libraries(root: pathlib.Path, program: pathlib.Path) -> str:
     return error_of("patchelf", "--set-interpreter", loader, "--force-rpath", "--set-rpath", loader.parent, program)
 
 
-def unpack(root: pathlib.Path, *packages: str) -> str:
+def unpack(root: pathlib.Path, *packages: str, suite: str = SUITE) -> str:
     shutil.rmtree(root, ignore_errors=True)
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-    return error_of(pathlib.Path(__file__).with_name("debian-root"), "-suite", SUITE, architecture, root, *packages)
+    return error_of(pathlib.Path(__file__).with_name("debian-root"), "-suite", suite, architecture, root, *packages)
 
 
 def install_docker() -> str:
@@ -98,6 +99,19 @@ def install_buildx() -> str:
         plugin.parent.mkdir(parents=True, exist_ok=True)
         plugin.unlink(missing_ok=True)
         plugin.symlink_to(find(root, plugin.name))
+        return ""
+
+
+def install_busybox() -> str:
+    """Returns the reason for a failure, or an empty string."""
+    with locked():
+        if (BIN / "busybox").exists():
+            return ""
+        root = FOLDER / f"{BUSYBOX_SUITE}-busybox"
+        print(f"Unpacking BusyBox of Debian {BUSYBOX_SUITE} into {root}", flush=True)
+        if error := unpack(root, "busybox-static", suite=BUSYBOX_SUITE) or error_of(find(root, "busybox"), "true"):
+            return error
+        link(find(root, "busybox"))
         return ""
 
 

@@ -17,7 +17,13 @@ PASSWORD = "swordfish"
 # The mounts end with their namespace.
 ENTER = """root=$1 && hostname "$2" && shift 2
 while [ "$1" != -- ]; do mount --rbind "$1" "$root$2"; shift 2; done
-shift && exec chroot "$root" /usr/bin/env -i "$@" """
+shift && exec chroot "$root" /usr/bin/setpriv "$@" """
+# Docker's default capabilities (moby 28.4, oci/caps/defaults.go). Runs of PostgreSQL drop all.
+CAPABILITIES = {
+    "restic.sh": "-all,+chown,+dac_override,+fsetid,+fowner,+mknod,+net_raw,+setgid,+setuid,+setfcap,+setpcap,"
+    "+net_bind_service,+sys_chroot,+kill,+audit_write",
+    "postgres.sh": "-all",
+}
 
 
 class Node:
@@ -25,13 +31,16 @@ class Node:
 
     def __init__(self, root: pathlib.Path, script: str, shared: pathlib.Path) -> None:
         """Runs see the folder `shared` as /shared."""
-        self.root, self.shared = root, shared
+        self.root, self.shared, self.capabilities = root, shared, CAPABILITIES[script]
         self.script = (ROOT / "src/node/apps/data/scripts" / script).read_text()
-        for folder in "usr", "etc", "dev", "proc", "tmp", "shared", "programs", "applets", "database", "run/secrets":
+        for folder in "usr", "etc", "dev", "proc", "tmp", "shared", "programs", "bin", "database", "run/secrets":
             (root / folder).mkdir(parents=True)
         for folder in "lib", "lib64":
             (root / folder).symlink_to(f"usr/{folder}")
-        subprocess.run(["/usr/bin/busybox", "--install", "-s", root / "applets"], check=True)
+        # Both images are Alpine's, with BusyBox 1.37 in /bin: docker/Dockerfile.release of restic 0.18.1, and
+        # 17/alpine3.23/Dockerfile of docker-library/postgres 6edb0a8. psql runs its \! with /bin/sh.
+        busybox = shutil.copy(shutil.which("busybox", path=f"{PROGRAMS}:/usr/bin") or "busybox", root / "bin")
+        subprocess.run([busybox, "--install", root / "bin"], check=True)
         (root / "run/secrets/password").write_text(PASSWORD)
 
     def start(self, step: str, prefix: pathlib.Path, **variables: str) -> subprocess.Popen[str]:
@@ -42,7 +51,8 @@ class Node:
         mounts = [each for path in ("/usr", "/etc", "/dev", "/proc") for each in (path, path)]
         mounts += [str(self.shared), "/shared", str(prefix), "/programs"]
         command = ["unshare", "--mount", "--uts", "sh", "-ec", ENTER, "sh", self.root, self.last_run, *mounts, "--"]
-        command += ["PATH=/applets:/programs/bin", *(f"{name}={value}" for name, value in variables.items())]
+        command += [f"--bounding-set={self.capabilities}", "--inh-caps=-all", "/usr/bin/env", "-i"]
+        command += ["PATH=/bin:/programs/bin", *(f"{name}={value}" for name, value in variables.items())]
         return subprocess.Popen(
             [*command, "sh", "-c", self.script, "sh", step],
             stdout=subprocess.PIPE,

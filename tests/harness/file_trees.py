@@ -6,10 +6,20 @@ import pathlib
 import random
 import shutil
 import stat
+import struct
 import time
 
 NAMES = ("a", "b", "c", "d", ".hidden", "-rf", "two  words ", "*[x]\\", "line\nbreak", "caf\u00e9", "latin\udce9")
 SIZES = (0, 1, 10, 10, 10, 5000, 5000, 100_000, 3_000_000)  # restic divides only the last
+ACL = "system.posix_acl_access"
+# Only CAP_SYS_ADMIN sets these, and no run has it. They are not restored, and must not fail a restore.
+PRIVILEGED = ("trusted.overlay.opaque", "security.NTACL")
+
+
+def acl_for(user: int) -> bytes:
+    """user::rwx, user:USER:rwx, group::r-x, mask::rwx, other::---"""
+    rules = (1, 7, -1), (2, 7, user), (4, 5, -1), (16, 7, -1), (32, 0, -1)
+    return struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *each) for each in rules)
 
 
 def entries(root: pathlib.Path) -> list[pathlib.Path]:
@@ -26,7 +36,8 @@ def describe(root: pathlib.Path) -> dict[str, tuple[object, ...]]:
         content = os.readlink(path) if path.is_symlink() else ""
         if stat.S_ISREG(facts.st_mode):
             content = hashlib.sha256(path.read_bytes()).hexdigest()
-        attributes = {key: os.getxattr(path, key) for key in os.listxattr(path, follow_symlinks=False)}
+        keys = os.listxattr(path, follow_symlinks=False)
+        attributes = {key: os.getxattr(path, key) for key in keys if key not in PRIVILEGED}
         link = first_names.setdefault(facts.st_ino, name)
         found[name] = facts.st_mode, facts.st_uid, facts.st_gid, facts.st_mtime_ns, link, attributes, content
     return found
@@ -101,7 +112,9 @@ class Editor:
         path = self.dice.choice((path, path.parent))
         os.chown(path, self.dice.choice((0, 33, 999)), self.dice.choice((0, 33)))
         path.chmod(self.dice.choice((0o400, 0o644, 0o2775, 0o4755)))
-        if "trusted.mark" in os.listxattr(path):
-            os.removexattr(path, "trusted.mark")
+        if ACL in os.listxattr(path):
+            os.removexattr(path, ACL)
         else:
-            os.setxattr(path, "trusted.mark", self.dice.randbytes(4))  # older kernels have no "user." in tmpfs
+            os.setxattr(path, ACL, acl_for(self.dice.getrandbits(16)))  # older kernels have no "user." in tmpfs
+            for key in PRIVILEGED:
+                os.setxattr(path, key, b"y")

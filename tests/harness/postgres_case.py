@@ -28,6 +28,7 @@ class PostgresCase(unittest.TestCase):
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={cls.disk_mib}m", "none", cls.server], check=True)
             cls.addClassCleanup(subprocess.run, ["umount", "--lazy", cls.server], check=True)
         os.chown(cls.server, NOBODY, NOBODY)
+        cls.server.chmod(0o755)  # runs have no capability to reach the socket otherwise
         small_log = " --wal-segsize=1 -c min_wal_size=2MB -c max_wal_size=8MB" * bool(cls.disk_mib)
         cls.control("init", "-o", "--no-sync --auth=trust --username=admin --encoding=UTF8" + small_log)
         few_locks = "-c max_connections=10 -c max_locks_per_transaction=10"

@@ -8,7 +8,6 @@ import random
 import re
 import shutil
 import signal
-import struct
 import subprocess
 import sys
 import tempfile
@@ -18,7 +17,7 @@ from collections.abc import Callable
 
 import data_scripts
 import missing
-from file_trees import Editor, describe
+from file_trees import Editor, acl_for, describe
 
 RESTIC = (data_scripts.PROGRAMS / "restic").resolve()
 ROOM = 200 << 20
@@ -195,6 +194,10 @@ class Files(unittest.TestCase):
         self.addCleanup(writer.kill)
         with self.assertRaisesRegex(AssertionError, "during the pause"):
             life.back_up()
+        # BusyBox can be built without -cmin. A static one prefers its own find to a file, but not to a function.
+        life.home.script = 'find() { case $* in *-cmin*) return 1 ;; esac; command find "$@"; }\n' + life.home.script
+        with self.assertRaisesRegex(AssertionError, "during the pause"):
+            life.back_up()
 
     def assert_saved(self, life: Life) -> None:
         life.edit(5)
@@ -244,9 +247,7 @@ class Files(unittest.TestCase):
     def test_a_restore_brings_back_the_attributes_of_the_volume_itself(self) -> None:
         life = self.calm_life(on_btrfs=True)
         life.after_snapshot = lambda _: None
-        # user::rwx, user:33:rwx, group::r-x, mask::rwx, other::---
-        entries = (1, 7, -1), (2, 7, 33), (4, 5, -1), (16, 7, -1), (32, 0, -1)
-        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *each) for each in entries)
+        acl = acl_for(33)
         saved = {"system.posix_acl_access": acl, "system.posix_acl_default": acl, "user.mark": b"saved"}
         (life.home.volume / "file").write_text("without an ACL")
         for name, value in saved.items():
@@ -256,6 +257,13 @@ class Files(unittest.TestCase):
         os.setxattr(life.home.volume, "user.mark", b"later")
         self.assert_saved(life)
         self.assertEqual({name: os.getxattr(life.home.volume, name) for name in saved}, saved)
+
+    def test_a_restore_brings_back_the_capabilities_of_a_program(self) -> None:
+        life = self.calm_life()
+        (life.home.volume / "server").write_text("binds to port 80")
+        os.setxattr(life.home.volume / "server", "security.capability", bytes.fromhex("0100000200040000") + bytes(12))
+        life.back_up()
+        self.assert_saved(life)
 
     def test_only_a_folder_of_dockers_is_erased(self) -> None:
         for is_dockers in True, False:

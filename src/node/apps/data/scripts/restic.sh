@@ -62,10 +62,13 @@ touch_recent_files() {
 }
 
 # changed_between FILE FILE: prints a file that was changed after the first was, and before the second. A program can
-# give a file any mtime, so only ctime tells.
+# give a file any mtime, so only ctime tells. -cmin saves time, but BusyBox can be built without it.
 changed_between() {
-  find /volumes -cmin "-$((MAX_PAUSE / 60 + 10))" -exec stat -c '%z|%n' {} + 2>/dev/null |
-    awk -F '|' -v from="$(stat -c %z "$1")" -v to="$(stat -c %z "$2")" '$1 > from && $1 <= to { print $2; exit }'
+  from=$(stat -c %z "$1") to=$(stat -c %z "$2")
+  set -- -cmin "-$((MAX_PAUSE / 60 + 10))"
+  find /tmp -maxdepth 0 "$@" >/dev/null 2>&1 || set --
+  find /volumes "$@" -exec stat -c '%z|%n' {} + 2>/dev/null |
+    awk -F '|' -v from="$from" -v to="$to" '$1 > from && $1 <= to { print $2; exit }'
 }
 
 result() {
@@ -186,7 +189,13 @@ warm_up() {
 }
 
 restore() {
-  restic restore --no-lock --verify --sparse --exclude-xattr security.selinux "$@"
+  restic restore --no-lock --verify --sparse "$@"
+}
+
+# with_attributes RESTORE...: restores the extended attributes that a run may set. Any other would fail the restore:
+# trusted.* and the rest of security.* need CAP_SYS_ADMIN. btrfs lists their names even without it.
+with_attributes() {
+  "$@" --include-xattr 'user.*' --include-xattr 'system.*' --include-xattr security.capability
 }
 
 erase() {
@@ -241,9 +250,9 @@ on_root() {
 # fetch NAME NAME_IN_SNAPSHOT
 fetch() {
   into=/volumes/$1/$stage/new
-  restore "$SNAPSHOT:/volumes" --include "/$2" --target "$into"
+  with_attributes restore "$SNAPSHOT:/volumes" --include "/$2" --target "$into"
   [ -d "$into/$2" ] || fail "the snapshot $SNAPSHOT has no volume $2"
-  grep -Eq '"name": *"(system|trusted|user)[.]' /tmp/roots || return 0
+  grep -Eq '"name": *"(system|user)[.]' /tmp/roots || return 0
   [ "$1" = "$2" ] || mv "$into/$2" "$into/$1"
   on_root "/volumes/$1" init
   (cd "$into" && on_root "/volumes/$1" backup --exclude "$into/$1/*" "$1")
@@ -285,7 +294,7 @@ swap() {
   fi
   if [ -d "$new" ]; then
     find "$new" -mindepth 1 -maxdepth 1 -exec sh -c 'mv "$@" "$0"' "$1" {} +
-    [ ! -d "$1/$stage/root" ] || on_root "$1" restore latest --exclude-xattr security.selinux --target /volumes
+    [ ! -d "$1/$stage/root" ] || with_attributes on_root "$1" restore latest --target /volumes
     rmdir "$new"
     sync -f "$1"
   fi
@@ -321,7 +330,7 @@ case $1 in
     ;;
   copy-in)
     distrust_files
-    restore "$SNAPSHOT:/volumes" --target /volumes --delete --overwrite if-changed
+    with_attributes restore "$SNAPSHOT:/volumes" --target /volumes --delete --overwrite if-changed
     sync -f /volumes/*
     ;;
   fetch)
@@ -343,7 +352,11 @@ case $1 in
     fi
     [ "${DUMP_BYTES:-0}" -le $room ] ||
       fail "the dump needs $((DUMP_BYTES >> 20)) MiB, and the node's disk has $((room >> 20)) MiB left"
-    if [ -n "${IMPORTS:-}" ]; then import_dump; else restore "$SNAPSHOT:/database" --target /database; fi
+    if [ -n "${IMPORTS:-}" ]; then
+      import_dump
+    else
+      with_attributes restore "$SNAPSHOT:/database" --target /database
+    fi
     sync -f /database
     ;;
   swap) for volume in /volumes/*; do swap "$volume"; done ;;
