@@ -234,7 +234,7 @@ Task<Status<>> Bootstrap::keep_user(ConfiguredUser user) {
     if (known != 0) made = co_await run_tool(std::move(make), kCommandLimit);
     if (made != 0) co_return Failure{"the user " + user.name + " cannot be created"};
   }
-  // Flatcar puts authorized_keys together from this folder (update-ssh-keys).
+  // Flatcar puts authorized_keys together from this folder (update-ssh-keys). Fedora CoreOS's sshd reads the folder.
   const std::string path = home + "/.ssh/authorized_keys.d/ignition";
   const Result<bool> written = write(path, fmt::format("{}\n", fmt::join(user.ssh_keys, "\n")), 0600);
   if (!written.ok()) co_return Failure{written.error()};
@@ -242,7 +242,8 @@ Task<Status<>> Bootstrap::keep_user(ConfiguredUser user) {
     std::vector<std::string> own = {"chown", "-R", user.name, home + "/.ssh"};
     std::vector<std::string> update = {"update-ssh-keys", "-u", user.name};
     int code = co_await run_tool(std::move(own), kCommandLimit);
-    if (code == 0) code = co_await run_tool(std::move(update), kCommandLimit);
+    if (code == 0 && system_of_node(effects_.files, root_, kept_path()) != kFedoraCoreOs)
+      code = co_await run_tool(std::move(update), kCommandLimit);
     if (code != 0) co_return Failure{"the keys of " + user.name + " could not be installed"};
   }
   co_return Status<>();

@@ -204,6 +204,20 @@ class Bootstrap(OneNode):
             self.assertIn(error or "", done.stderr)
             self.assertEqual(self.path("/etc/docker/daemon.json").read_text(), "{}")
 
+    def test_only_flatcar_has_a_program_that_installs_ssh_keys(self) -> None:
+        """Fedora CoreOS reads the folder itself: manifests/system-configuration.yaml of its config at 2d0fce6d."""
+        path, asked = self.systemctl()
+        tools = pathlib.Path(self.folder.name, "bin")
+        for name in "id", "chown", "update-ssh-keys":
+            (tools / name).symlink_to("systemctl")
+        for system in "flatcar", "fedora":
+            self.path("/etc/os-release").write_text(f"ID={system}\n")
+            self.configure([], passwd={"users": [{"name": "core", "sshAuthorizedKeys": [f"ssh-ed25519 A {system}"]}]})
+            self.assertEqual(self.bootstrap(supervisor="systemd", path=path).returncode, 0)
+            calls = asked()
+            self.assertIn("-R core /home/core/.ssh", calls)
+            self.assertEqual("-u core" in calls, system == "flatcar")
+
     def systemctl(self):
         """A PATH with one that keeps what it is asked, and what that was since the last time."""
         tools, asked = pathlib.Path(self.folder.name, "bin"), pathlib.Path(self.folder.name, "asked")
