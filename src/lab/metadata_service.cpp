@@ -35,6 +35,7 @@ void MetadataService::set_tags(const std::map<std::string, std::string>& tags) {
   set(folder + "/", joined(keys, "\n"));
 }
 
+// As pkg/mock/imdsv2 of AWS's amazon-ec2-metadata-mock bdf3096 does.
 node::Page MetadataService::answer(const node::PageRequest& request) {
   const auto header = [&](const std::string& name) {
     const auto found = request.headers.find(name);

@@ -58,6 +58,7 @@ void WiredMachine::describe_instance(const std::string& account, const std::stri
   metadata_.set("meta-data/local-ipv4", instance().address);
   metadata_.set("meta-data/placement/availability-zone", instance().zone);
   metadata_.set("meta-data/placement/region", region);
+  // EC2 Auto Scaling User Guide, "Retrieve the target lifecycle state through instance metadata".
   metadata_.set("meta-data/autoscaling/target-lifecycle-state", "InService");
   if (!instance().user_data.empty()) metadata_.set("user-data", instance().user_data);
   if (const std::optional<RoleCredentials>& role = instance().credentials) {

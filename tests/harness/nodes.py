@@ -43,7 +43,8 @@ def install_busybox(folder):
 
 
 class Metadata:
-    """The instance metadata service of one instance, version 2 alone."""
+    """The instance metadata service of one instance, version 2 alone. See pkg/mock/imdsv2 of AWS's
+    amazon-ec2-metadata-mock bdf3096."""
 
     def __init__(self, instance, address, tags, listen=("127.0.0.1", 0)):
         self.documents = {

@@ -52,7 +52,7 @@ class Disks(Script):
     def disk(self, device, name=None, model="Amazon Elastic Block Store"):
         file = self.write(f"dev/{device}", "")
         os.truncate(file, 16 * MIB)
-        if name is not None:
+        if name is not None:  # the layout of ebsnvme-id in amazon-ec2-utils 2.2.0
             self.write(f"dev/{device}.controller", ("\0" * 24 + model.ljust(40)).ljust(3072, "\0") + name.ljust(1024))
         return file
 
@@ -77,6 +77,7 @@ class Disks(Script):
         self.assertEqual(self.prepare(), ({"nvme0n1": "data", "nvme10n1": "docker"}, {}))
 
     def test_nvme_may_have_only_the_newer_command(self):
+        """nvme-cli 3.0-rc1 can be built without id-ctrl: src/nvme-builtin.h."""
         self.tool("nvme", '[[ $2 == ctrl ]] && cat "$4.controller"')
         self.disk("nvme1n1", "xvdb")
         self.assertEqual(self.prepare(), ({"nvme1n1": "docker"}, {"data": "disk_missing"}))

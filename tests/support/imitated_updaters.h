@@ -1,5 +1,5 @@
 // A node's system with its updater, on virtual time. The states, the commands and their answers follow the sources of
-// Flatcar's update_engine (May 2026) and of Zincati (February 2026).
+// Flatcar's update_engine 7382641, Zincati 0.0.32 and rpm-ostree 2026.2.
 #pragma once
 
 #include <functional>
@@ -35,7 +35,7 @@ class ImitatedSystem : public Processes {
   virtual void pin(const std::string& release) { files.put("/etc/terrace/pinned-release", pinned = release); }
   virtual void restart_updater() = 0;
   // Lets the updater take its next step, if that is due.
-  void tick() {
+  virtual void tick() {
     if (!is_shutting_down && clock_.monotonic() >= next_) step();
   }
 
@@ -97,7 +97,17 @@ class ImitatedFlatcar final : public ImitatedSystem {
     operation = files.has(kCompleted) ? kNeedsReboot : "IDLE";
     version_ = "0.0.0";
     checked_ = 0;
+    marks_good_at_ = clock_.monotonic() + std::chrono::seconds(45);
     wait(120, 720);
+  }
+  // Once after each start, the engine runs flatcar-setgoodroot: after 45 seconds (main.cc), or before its first check
+  // (update_attempter.cc). That takes the priority from a staged release.
+  void tick() override {
+    if (marks_good_at_ && !is_shutting_down && (clock_.monotonic() >= *marks_good_at_ || operation == kChecking)) {
+      marks_good_at_.reset();
+      boots_passive = false;
+    }
+    ImitatedSystem::tick();
   }
 
   std::string disk = "/dev/nvme1n1";
@@ -109,6 +119,7 @@ class ImitatedFlatcar final : public ImitatedSystem {
 
  private:
   static constexpr const char* kCompleted = "/run/update_engine_autoupdate_completed";
+  static constexpr const char* kChecking = "CHECKING_FOR_UPDATE";
   static constexpr const char* kNeedsReboot = "UPDATED_NEED_REBOOT";
 
   // The kernel's name of a partition.
@@ -125,10 +136,11 @@ class ImitatedFlatcar final : public ImitatedSystem {
     operation = next;
     wait(from_s, to_s);
   }
+  // From src/update_engine/update_attempter.cc and flatcar-postinst.
   void step() override {
     if (operation == "IDLE") {
-      become("CHECKING_FOR_UPDATE", 0, 4);
-    } else if (operation == "CHECKING_FOR_UPDATE") {
+      become(kChecking, 0, 4);
+    } else if (operation == kChecking) {
       if (!pinned.empty() || !reaches_server) return become("REPORTING_ERROR_EVENT", 0, 4);
       checked_ = std::chrono::duration_cast<std::chrono::seconds>(clock_.wall()).count();
       if (channel <= running) return become("IDLE", 2400, 3000);
@@ -169,7 +181,7 @@ class ImitatedFlatcar final : public ImitatedSystem {
       boots_passive = false;
     } else if (prioritizes(runs_second_ ? 3 : 4)) {
       boots_passive = true;
-    } else if (command == "update_engine_client -status") {
+    } else if (command == "update_engine_client -status") {  // src/update_engine/update_engine_client.cc
       return fmt::format("LAST_CHECKED_TIME={}\nPROGRESS=0.000000\nCURRENT_OP={}\nNEW_VERSION={}\nNEW_SIZE=0\n",
                          checked_, is_shutting_down ? "(null)" : "UPDATE_STATUS_" + operation, version_);
     } else if (command == "update_engine_client -reset_status") {  // the priority and /run/reboot-required stay
@@ -187,6 +199,7 @@ class ImitatedFlatcar final : public ImitatedSystem {
 
   std::string version_;
   int64_t checked_ = 0;
+  std::optional<Duration> marks_good_at_;
   bool runs_second_ = false;
 };
 
@@ -258,7 +271,7 @@ class ImitatedFedora final : public ImitatedSystem {
       if (staged == wanted_ && staged != unfinalizable) is_unlocked_ = is_shutting_down = true;
     }
   }
-  // Each has its image's manifest.
+  // Each has its image's manifest. From rust/src/daemon.rs and src/daemon/rpmostreed-deployment-utils.cxx.
   static std::string deployment(const std::string& release, const char* flag) {
     return fmt::format(R"({{"base-commit-meta": {{"ostree.manifest": "{}"}}, "version": "{}", "{}": true}})",
                        std::string(26000, 'x'), release, flag);
@@ -267,7 +280,7 @@ class ImitatedFedora final : public ImitatedSystem {
     if (command == "rpm-ostree status --json")
       return R"({"deployments": [)" + (staged.empty() ? "" : deployment(staged, "staged") + ",") +
              deployment(running, "booted") + (rollback_.empty() ? "" : "," + deployment(rollback_, "pinned")) + "]}\n";
-    if (command == "systemctl show --value --property=StatusText zincati.service") {
+    if (command == "systemctl show --value --property=StatusText zincati.service") {  // src/update_agent/actor.rs
       if (state_ == kPolling || state_ == kEnded) return "periodically polling for updates\n";
       if (state_ != kAvailable) return "update staged: " + wanted_ + "; reboot pending due to update strategy\n";
       if (failures_ == 0) return "found update on remote: " + wanted_ + "\n";
