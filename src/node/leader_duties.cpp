@@ -33,6 +33,16 @@ std::string lasting_state_of(ClusterReport report) {
   return to_text(report);
 }
 
+bool shows_quorum(const ClusterReport& report) {
+  size_t voters = 0, healthy = 0;
+  for (const MemberReport& each : report.members) {
+    if (each.member.learner) continue;
+    ++voters;
+    if (each.member.healthy) ++healthy;
+  }
+  return healthy > voters / 2;
+}
+
 }  // namespace
 
 bool LeaderDuties::leads() const {
@@ -273,10 +283,19 @@ Task<void> LeaderDuties::publish() {
   if (!is_due && inspected_ && now - *inspected_ < kInspectEvery) co_return;
   inspected_ = now;
   const std::string endpoint = client_endpoint(parts_.agent.view().address);
-  const Result<Cluster> cluster = co_await parts_.etcd.members(endpoint);
+  Result<Cluster> cluster = co_await parts_.etcd.members(endpoint);
   if (!cluster.ok()) co_return;
   std::vector<Alarm> full;  // members that are out of space
   ClusterReport report = co_await inspect(*cluster, full);
+  // The list has just proved a quorum. A member may have left since then, or only its answer was lost.
+  if (!shows_quorum(report)) {
+    Result<Cluster> again = co_await parts_.etcd.members(endpoint);
+    if (again.ok()) {
+      cluster = std::move(again);
+      full.clear();
+      report = co_await inspect(*cluster, full);
+    }
+  }
   const std::string state = lasting_state_of(report);
   if (is_due || state != published_state_) {
     report.time = rfc3339(parts_.clock.wall());

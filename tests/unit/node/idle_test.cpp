@@ -27,6 +27,10 @@ class Services final : public Network {
   std::map<std::string, std::string> tags = {{"Cluster", "harbor"}};
   std::vector<std::string> workers;  // none of them ever registers
   std::string version = "3.5.0";
+  std::function<bool()> has_second_member = [] { return false; };  // these two are asked once for each request to etcd
+  std::function<bool()> is_status_lost = [] { return false; };
+  bool is_second_silent = false;
+  std::vector<std::string> etcd_reports;
   int s3_requests = 0;
   int management_calls = 0;
 
@@ -48,13 +52,22 @@ class Services final : public Network {
     return tags.contains(name) ? ok(tags[name]) : HttpResponse{404, {}, ""};
   }
   HttpResponse as_etcd(const std::string& url, const HttpRequest& request) const {
+    const bool has_second = has_second_member(), is_lost = is_status_lost();
     if (url.ends_with("/snapshot")) {
       request.on_body(Json{{"result", {{"blob", base64_encode("data" + sha256("data"))}}}}.dump() + "\n");
       return ok("");
     }
     if (url.ends_with("/range") || url.ends_with("/alarm")) return ok("{}");
-    return ok(R"({"header": {"cluster_id": "1", "member_id": "1"}, "leader": "1", "version": ")" + version +
-              R"(", "members": [{"ID": "1", "name": "i-1", "peerURLs": ["https://10.0.0.1:2380"]}]})");
+    const bool is_second = url.find("10.0.0.2") != std::string::npos;
+    if (url.ends_with("/status") && (is_lost || (is_second && (!has_second || is_second_silent))))
+      return HttpResponse{503, {}, ""};
+    Json members = Json::array();
+    for (int id = 1; id <= (has_second ? 2 : 1); ++id)
+      members.push_back({{"ID", std::to_string(id)},
+                         {"name", fmt::format("i-{}", id)},
+                         {"peerURLs", Json::array({fmt::format("https://10.0.0.{}:2380", id)})}});
+    const Json header{{"cluster_id", "1"}, {"member_id", is_second ? "2" : "1"}};
+    return ok(Json{{"header", header}, {"leader", "1"}, {"version", version}, {"members", members}}.dump());
   }
   HttpResponse as_api(const HttpRequest& request) {
     ++management_calls;
@@ -93,6 +106,7 @@ class Services final : public Network {
     }
     const std::string key = url.substr(url.find("etcd/"));
     if (request.method == "PUT") bucket[key] = request.body;
+    if (request.method == "PUT" && key == kEtcdReport.key) etcd_reports.push_back(request.body);
     if (request.method == "DELETE") bucket.erase(key);
     if (request.method != "GET") return ok("");
     if (!bucket.contains(key)) return HttpResponse{404, {}, "<Error><Code>NoSuchKey</Code></Error>"};
@@ -167,6 +181,13 @@ class IdleLeader : public testing::Test {
     int waited = 0;
     for (; waited < 300 && !holds(); ++waited) loop_.run(pass(seconds(1)));
     return waited;
+  }
+  // Of one or two members, each is needed.
+  bool has_reported_no_quorum() const {
+    return std::ranges::any_of(fake_.etcd_reports, [](const std::string& text) {
+      const std::vector<MemberReport> members = kEtcdReport.parse(text).value().members;
+      return std::ranges::any_of(members, [](const MemberReport& each) { return !each.member.healthy; });
+    });
   }
   void wake() { fake_.tags[kWakeTag] = random_.uuid(); }
   int seconds_to_deploy() {
@@ -269,6 +290,25 @@ TEST_F(IdleLeader, AnswersAJoiningNode) {
 TEST_F(IdleLeader, PublishesAChangeAtOnce) {
   fake_.version = "3.6.0";
   EXPECT_LE(seconds_until([&] { return fake_.bucket.at(kEtcdReport.key).find("3.6.0") != std::string::npos; }), 6);
+}
+
+TEST_F(IdleLeader, ReportsNoLostQuorumForAMemberThatLeavesOrOneLostAnswer) {
+  for (const bool leaves : {true, false}) {
+    for (int moment = 0; moment < 60; ++moment) {
+      int requests = 0;
+      fake_.has_second_member = [&] { return leaves && requests++ < moment; };
+      fake_.is_status_lost = [&] { return !leaves && requests++ == moment; };
+      seconds_until([&] { return requests > moment + 20; });
+      fake_.has_second_member = fake_.is_status_lost = [] { return false; };
+      ASSERT_FALSE(has_reported_no_quorum()) << leaves << " " << moment;
+    }
+  }
+}
+
+TEST_F(IdleLeader, ReportsMembersThatStaySilent) {
+  fake_.has_second_member = [] { return true; };
+  fake_.is_second_silent = true;
+  EXPECT_LE(seconds_until([&] { return has_reported_no_quorum(); }), 6);
 }
 
 TEST_F(IdleLeader, DeletesOldSnapshotsAfterARequestedOne) {
