@@ -233,6 +233,7 @@ Task<Status<>> RebootLock::perform(RebootStep step, RebootView view, uint64_t re
     const bool has_rebooted = mine->boot != view.boot;
     std::erase_if(holders, [&](const RebootHolder& each) { return each.instance == instance_; });
     took_place_ = false;
+    parts_.end_drain();
     CO_TRY(co_await write(std::move(holders), revision));
     if (view.is_turn_over) parts_.system.note_missed_turn();
     turn_since_.reset();

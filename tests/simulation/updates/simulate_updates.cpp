@@ -40,6 +40,7 @@ const terrace::simulation::Mutation<UpdateRules, UpdateChaos> kMutations[] = {
     {"a broken node passes the next trial", without<&UpdateRules::keeps_owed_checks>, only<true, kBadRelease, kResume>,
      1},
     {"the trial resolves no names", without<&UpdateRules::resolves_names>, only<false, kBadRelease, kResume>, 1},
+    {"a failed step ends no drain", without<&UpdateRules::ends_drains>, only<true, kGoodRelease, kFailingStep>, 1},
 };
 
 int run_scenarios(uint64_t count, uint64_t first) {

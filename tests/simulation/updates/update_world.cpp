@@ -18,7 +18,13 @@ using Json = nlohmann::json;
 
 constexpr int kEventsOfScenario = 24;
 constexpr const char* kTrialFile = "/var/lib/terrace/trial.json";
-constexpr Duration kLongestReboot = 20min;  // from its grant on, with somebody logged in
+constexpr Duration kLongestReboot = 20min;   // from its grant on, with somebody logged in
+constexpr Duration kDrainRequestLife = 30s;  // as in Containers
+// A drain takes a minute here. Zincati then has two for its reboot.
+constexpr Duration kLongestDrain = 4min;
+constexpr Duration kLongestDrainAfterFailure = 10s;
+// The beginnings of the commands that a reboot runs after its drain.
+constexpr std::array kStepsOfReboot = {"update_engine_client -status", "rpm-ostree status", "cgpt", "systemctl reboot"};
 
 Task<bool> yes() {
   co_return true;
@@ -43,6 +49,11 @@ struct UpdateWorld::Node {
   std::optional<Duration> power_off = {};  // the end of a shutdown
   bool is_off = false;                     // until agent_start
   Duration cut_until{0};
+  std::string failing;  // one of kStepsOfReboot
+  bool fails_once = false;
+  std::optional<Duration> drained_since;
+  Duration drained_until{0};
+  std::optional<Duration> failed_at;  // a command that this drain was for
 
   bool has_just_installed(Duration now) const { return flatcar != nullptr && now - flatcar->installed_at < 40s; }
 };
@@ -90,7 +101,7 @@ struct UpdateWorld::Agent final : Processes, node::ContainerProbes {
         trial(*this, own.system->files, world.clock_, log, kTrialFile, node::boot_identity(own.system->files)),
         lock({world.loop_, own.system->files, world.random_, etcd, log,
               [] { return std::vector<std::string>{"10.0.0.1:2379"}; }, updates, [this] { return trial.trouble(); },
-              yes, [this] { return drain(); }, [this] { trial.end(); }},
+              yes, [this] { return drain(); }, [this] { trial.end(); }, [this] { end_drain(); }},
              own.role, own.name, 1, std::nullopt) {
     world.loop_.spawn(lock.keep());
     world.loop_.spawn(run_trial());
@@ -99,6 +110,14 @@ struct UpdateWorld::Agent final : Processes, node::ContainerProbes {
   Task<Result<ExitStatus, std::string>> execute(Command command,
                                                 std::function<void(std::string_view)> output) override {
     if (network.is_stopped) co_await world.never_;
+    const std::string line = joined(command.arguments, " ");
+    if (machine.drained_since && !machine.failing.empty() && line.starts_with(machine.failing)) {
+      world.say(machine.name + " fails " + line);
+      if (!line.ends_with("status") && machine.flatcar != nullptr && !machine.failed_at)
+        machine.failed_at = world.now();
+      if (machine.fails_once) machine.failing.clear();
+      co_return ExitStatus{1};
+    }
     co_return co_await machine.system->execute(std::move(command), std::move(output));
   }
   Task<Status<>> start_container() override { return probe("container"); }
@@ -115,7 +134,12 @@ struct UpdateWorld::Agent final : Processes, node::ContainerProbes {
     if (fault != world.bad_.end() && fault->second == name) co_return Failure{name + " is broken"};
     co_return Status<>();
   }
+  void end_drain() {
+    if (world.rules_.ends_drains) machine.drained_until = world.now();
+  }
   Task<bool> drain() {
+    machine.drained_until = world.now() + kDrainRequestLife;
+    if (!machine.drained_since) machine.drained_since = world.now();
     if (trial.is_prepared()) co_return world.now() >= drained;
     std::set<std::string> routes;
     (void)co_await trial.prepare(!updates.target().empty(), true, std::move(routes));
@@ -191,6 +215,7 @@ Task<void> UpdateWorld::live() {
     happen(chaos_.events[static_cast<size_t>(draw_below(static_cast<int>(chaos_.events.size())))]);
   }
   say("all is calm");
+  for (const auto& node : nodes_) node->failing.clear();
   if (pinned_since_) pin("");
   happen(UpdateEvent::kGoodRelease);
   const auto is_behind = [&](const auto& each) { return each->system->running != newest_; };
@@ -243,10 +268,21 @@ void UpdateWorld::tick(Node& node) {
   if (!rules_.keeps_attempts) (void)system.files.remove("/var/lib/terrace/update-attempts.json");
   if (!rules_.keeps_owed_checks) (void)system.files.remove(std::string(kTrialFile) + ".failed");
   system.tick();
+  judge_drain(node);
   if (system.is_shutting_down && !node.power_off) node.power_off = now() + draw_duration(5, 40);
   if (node.fedora != nullptr && node.fedora->staged != system.unfinalizable) node.fedora->finalizations = 0;
   if (node.fedora != nullptr && node.fedora->finalizations > 3)
     violated(node.name + " is drained again and again for a reboot that does not come");
+}
+
+void UpdateWorld::judge_drain(Node& node) {
+  if (now() >= node.drained_until || node.system->is_shutting_down) node.drained_since = node.failed_at = std::nullopt;
+  if (!node.drained_since) return;
+  // Zincati puts its reboot off while somebody is logged in.
+  if (node.fedora != nullptr && node.fedora->has_session) node.drained_since = now();
+  if (now() - *node.drained_since > kLongestDrain) violated(node.name + " stays drained without a reboot");
+  if (node.failed_at && now() - *node.failed_at > kLongestDrainAfterFailure)
+    violated(node.name + " stays drained after a step has failed");
 }
 
 void UpdateWorld::judge_boot(const Node& node, const std::string& before) {
@@ -266,6 +302,7 @@ void UpdateWorld::judge_boot(const Node& node, const std::string& before) {
 void UpdateWorld::stop_agent(Node& node, Duration length) {
   if (node.agent != nullptr) std::exchange(node.agent, nullptr)->network.is_stopped = true;
   node.agent_start = now() + length;
+  node.drained_since = node.failed_at = std::nullopt;
 }
 
 void UpdateWorld::cut_power(Node& node) {
@@ -342,6 +379,13 @@ void UpdateWorld::happen(UpdateEvent event) {
       tell("gets cut output");
       node.system->cut_at = static_cast<size_t>(draw_below(chaos_.is_flatcar ? 130 : 70000));
       node.cut_until = now() + draw_duration(10, 1800);
+      return;
+    case UpdateEvent::kFailingStep:
+      for (const auto& each : nodes_) {
+        each->failing = kStepsOfReboot.at(static_cast<size_t>(draw_below(kStepsOfReboot.size())));
+        each->fails_once = draw() < 0.5;
+        say(fmt::format("{} will fail {}{}", each->name, each->failing, each->fails_once ? " once" : ""));
+      }
       return;
     case UpdateEvent::kSession:
       tell("has a login or a logout");

@@ -21,6 +21,7 @@ struct UpdateRules {
   bool keeps_attempts = true;
   bool keeps_owed_checks = true;
   bool resolves_names = true;
+  bool ends_drains = true;
 };
 
 enum class UpdateEvent : uint8_t {
@@ -36,6 +37,7 @@ enum class UpdateEvent : uint8_t {
   kOperatorReboot,
   kFailedFinalization,
   kCutOutput,
+  kFailingStep,  // of a reboot
   kSession
 };
 
@@ -68,6 +70,7 @@ class UpdateWorld final : public Scenario {
   void pin(const std::string& release);
   void stop_agent(Node& node, Duration length);
   void cut_power(Node& node);
+  void judge_drain(Node& node);
   void judge_boot(const Node& node, const std::string& before);
 
   UpdateRules rules_;

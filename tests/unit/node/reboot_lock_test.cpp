@@ -321,6 +321,18 @@ TEST_P(FailingUpdateTest, KeepsNoNodeDrainedAndIsAProblem) {
   EXPECT_THAT(system_->problem(), HasSubstr(GetParam().first));
 }
 
+TEST_F(RebootLockTest, ACancelledRebootEndsItsDrain) {
+  request_reboot();
+  RebootLock lock = this->lock(1);
+  hold_place(boot_identity(*files_));
+  empty_ = false;
+  loop_.run(lock.step());
+  EXPECT_TRUE(is_draining_);
+  ASSERT_TRUE(flatcar_.files.remove("/run/reboot-required").ok());
+  EXPECT_EQ(loop_.run(lock.step()), RebootStep::kGiveBack);
+  EXPECT_FALSE(is_draining_);
+}
+
 TEST_F(RebootLockTest, ACutAnswerOfEtcdIsNotAnEmptyLock) {
   request_reboot();
   network_.answer(200, R"({"kvs":[{"val)");
