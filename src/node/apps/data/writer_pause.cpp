@@ -69,14 +69,16 @@ Task<Status<>> WriterPause::pause_writers(std::set<std::string> volumes) {
   const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
+  Status<> all;
   for (const nlohmann::json& task : *tasks) {
     const bool must_pause = !is_backup(task) && overlap(mounted_volumes(task), volumes);
     const bool is_paused = text_at(task, "State") == "paused";
     if (must_pause == is_paused || mounted_volumes(task).empty()) continue;
     const std::string action = must_pause ? "pause" : "unpause";
-    CO_TRY(co_await post(text_at(task, "Id"), action));
+    const Status<> done = co_await post(text_at(task, "Id"), action);
+    if (all.ok()) all = done;
   }
-  co_return Status<>();
+  co_return all;
 }
 
 Task<Result<bool>> WriterPause::reconcile() {
@@ -86,19 +88,23 @@ Task<Result<bool>> WriterPause::reconcile() {
   const Status<> released = co_await snapshots_.release(*backups);
   warnings_.check("looking for the snapshots of backups", released);
   std::map<std::string, Request> asking;  // by container
-  std::set<std::string> volumes;
+  std::set<std::string> volumes, confirmed_volumes;
   for (const nlohmann::json& backup : *backups) {
     const Result<Request> request = co_await request_of(backup);
     warnings_.check("reading a backup's output", request);
     if (!request.ok() || *request == Request::kNothing) continue;
     asking[text_at(backup, "Id")] = *request;
     volumes.merge(mounted_volumes(backup));
+    if (confirmed_.contains(text_at(backup, "Id"))) confirmed_volumes.merge(mounted_volumes(backup));
   }
   std::erase_if(confirmed_, [&](const std::string& id) { return !asking.contains(id); });
   if (asking.empty() && !may_have_paused_) co_return !backups->empty();
 
   may_have_paused_ = true;
-  CO_TRY(co_await pause_writers(volumes));
+  const Status<> paused = co_await pause_writers(volumes);
+  // A backup has no use for a part of its writers. The next pass tries again.
+  if (!paused.ok() && confirmed_volumes != volumes) (void)co_await pause_writers(confirmed_volumes);
+  if (!paused.ok()) co_return Failure{paused.error()};
   may_have_paused_ = !asking.empty();
   for (const nlohmann::json& backup : *backups) {
     const std::string id = text_at(backup, "Id");
