@@ -16,6 +16,7 @@
 #include "node/apps/data/data_runs.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/restore_deploys.h"
+#include "node/apps/data/run_result.h"
 #include "node/database/postgres.h"
 #include "node/runtime/image_sources.h"
 
@@ -185,6 +186,176 @@ TEST(DataJobs, ARestoreReplacesOnlyWhatItHasSaved) {
     EXPECT_TRUE(job.state == DataJobState::kFailed || present == content(source));
   }
   EXPECT_EQ(ends.size(), 3);
+}
+
+// How a run fails.
+enum class Fault : uint8_t { kError, kNoImage, kNoStart, kNoNode, kKilled };
+
+// A job on an application that runs on two nodes, second by second. Only a fault takes time.
+struct Outage {
+  explicit Outage(DataJobKind kind) {
+    world.ledger.copies.push_back({"shop", "shop_files", "i-b", CopyState::kUnused, "files"});
+    world.docker.tasks.push_back({.service_id = "db", .state = TaskState::kRunning});
+    DataRequest request{kind, "shop"};
+    const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    if (kind == DataJobKind::kMove) request.instance = "i-a";
+    if (kind == DataJobKind::kRestore) {
+      request.source = source;
+      request.copies.emplace().push_back({"shop_data", source.parts.at(0).snapshot, "shop_data", "id"});
+    }
+    request.time = ++world.now;
+    world.database = world.volume["i-a"] = ++world.written;
+    begin_jobs(world.view(), {{"job", request}}, world.book);
+  }
+
+  DataJob& job() { return world.book.jobs.back(); }
+
+  // Returns the run that the book would have after `fault`, and `seconds` after the step began.
+  records::Run run_with(Fault fault, int64_t seconds) {
+    records::Run run = run_of(job());
+    run.started = job().since;
+    run.instance = job().step().instance;
+    if (fault == Fault::kNoNode || (fault == Fault::kNoStart && seconds < 600)) return run;
+    run.state = RunState::kFailed;
+    run.why = fault == Fault::kNoImage ? "No such image: any" : "it broke";
+    if (fault == Fault::kError || fault == Fault::kKilled) run.exit_code = fault == Fault::kError ? 1 : 137;
+    return run;
+  }
+
+  void suffer(Fault fault) {
+    const std::vector<SwarmNode> nodes = world.docker.nodes;
+    if (fault == Fault::kNoNode) {
+      for (SwarmNode& node : world.docker.nodes) node.state = SwarmNode::State::kDown;
+    }
+    const records::Run run = run_with(fault, world.now - job().since);
+    const Result<bool> ended = has_result(world.view(), job(), fault == Fault::kNoNode ? nullptr : &run);
+    world.docker.nodes = nodes;
+    if (ended.ok() && !*ended) {
+      ++world.now;
+      seconds += job().stopped.empty() ? 0 : 1;
+      return;
+    }
+    failures += job().stopped.empty() ? 0 : 1;
+    const Error error = ended.ok() ? Error(run.why) : ended.error();
+    fail_step(world.view(), world.book, job(), error.message, effect_of(error, &run));
+  }
+
+  // Plays the job until it ends, but for an hour at most. The runs for which `is_hit` holds have the fault.
+  void play(Fault fault, const std::function<bool()>& is_hit) {
+    for (int passes = 0; job().is_active() && passes < kHour; ++passes) {
+      if (job().step().kind == kHold) job().holds = true;
+      if (job().step().is_run() && is_hit()) {
+        suffer(fault);
+      } else {
+        finish_step(world.view(), world.book, job(), world.take(job()));
+      }
+    }
+  }
+
+  DataWorld world{1};
+  int64_t seconds = 0;  // for which it has waited with the service stopped
+  int failures = 0;     // with the service stopped
+};
+
+TEST(DataJobs, AFailedStepGivesTheServiceBackAtOnceUnlessItsDataIsHalfReplaced) {
+  std::set<DataStep::Kind> hit;
+  for (const DataJobKind kind : {DataJobKind::kRestore, DataJobKind::kMove}) {
+    for (const Fault fault : {Fault::kError, Fault::kNoImage, Fault::kNoStart, Fault::kNoNode, Fault::kKilled}) {
+      for (size_t index = 0; index < 2 * 24; ++index) {
+        const bool is_lasting = index % 2 == 1;
+        Outage outage(kind);
+        DataStep::Kind failed = kOther;
+        outage.play(fault, [&] {
+          if (outage.job().next != index / 2 || (!is_lasting && outage.job().attempt > 0)) return false;
+          hit.insert(failed = outage.job().step().kind);
+          return true;
+        });
+        SCOPED_TRACE(fmt::format("{} {} {} {}", to_string(kind), index, to_string(failed), static_cast<int>(fault)));
+        const DataJob& job = outage.job();
+        DataWorld& world = outage.world;
+        const bool is_rolled_back = failed == kLoad && (fault == Fault::kError || fault == Fault::kNoImage);
+        if ((failed == kLoad && !is_rolled_back) || failed == kSwap) {
+          EXPECT_EQ(job.is_active(), is_lasting || fault == Fault::kNoNode);
+          EXPECT_EQ(job.stopped.contains("db"), job.is_active());
+          EXPECT_EQ(job.error, "");
+          continue;
+        }
+        EXPECT_FALSE(job.is_active());
+        EXPECT_LE(outage.seconds, 120);
+        EXPECT_LE(outage.failures, 1);
+        if (job.state != DataJobState::kFailed) continue;
+        EXPECT_EQ(std::pair(world.volume[world.home()], world.database), std::pair(world.written, world.written));
+      }
+    }
+  }
+  EXPECT_THAT(hit, testing::IsSupersetOf({kDump, kSaveDump, kSave, kFetch, kLoad, kSwap, kCopyOut, kCopyIn}));
+}
+
+// Returns what the present step needs, other than its data.
+std::set<std::string> needs_of(const DataJob& job) {
+  const DataStep& step = job.step();
+  const char* image = needs_database(step.kind) ? "psql" : step.kind == kPull ? "its service" : "restic";
+  if (step.kind == kDump || pulls_dump_image(step)) image = "pg_dump";
+  std::set<std::string> needs = {step.instance, fmt::format("the image of {} on {}", image, step.instance)};
+  if (needs_database(step.kind)) needs.insert("the database from " + step.instance);
+  if (needs_repository(step.kind)) needs.insert("the bucket from " + step.instance);
+  if (!step.snapshot.empty()) needs.insert("the snapshot " + step.snapshot);
+  return needs;
+}
+
+TEST(DataJobs, WhatIsMissingFromTheStartStopsNoService) {
+  for (const DataJobKind kind : {DataJobKind::kRestore, DataJobKind::kMove}) {
+    std::set<std::string> needs;
+    Outage whole(kind);
+    whole.play(Fault::kError, [&] {
+      needs.merge(needs_of(whole.job()));
+      return false;
+    });
+    EXPECT_EQ(whole.job().state, DataJobState::kSucceeded);
+    EXPECT_THAT(whole.job().warnings, IsEmpty());
+    EXPECT_GE(needs.size(), 7);
+    for (const std::string& missing : needs) {
+      Outage outage(kind);
+      outage.play(Fault::kError, [&] { return needs_of(outage.job()).contains(missing); });
+      EXPECT_EQ(outage.job().state, DataJobState::kFailed) << missing;
+      EXPECT_THAT(outage.job().awaited, IsEmpty()) << missing;
+    }
+  }
+}
+
+TEST(DataJobs, ARestoreStopsNothingWhileANodeOfItsBackupIsDown) {
+  Outage outage(DataJobKind::kRestore);
+  outage.world.docker.nodes.at(1).state = SwarmNode::State::kDown;
+  outage.play(Fault::kError, [] { return false; });
+  EXPECT_EQ(outage.job().step().kind, kHold);
+  EXPECT_THAT(outage.job().awaited, IsEmpty());
+}
+
+TEST(DataJobs, ARestoreStopsNothingWithoutRoomForItsFiles) {
+  for (const bool has_driver : {false, true}) {
+    for (const uint64_t room : {99U, 100U}) {
+      Outage outage(DataJobKind::kRestore);
+      outage.job().request.source.value().parts.at(0).bytes = 100;
+      outage.world.reports["i-a"].node.emplace().disks["docker"] = {1000 - room, 1000};
+      if (has_driver) outage.world.docker.services.at(0).task.mounts.at(0).volume_options["DriverConfig"]["Name"] = "x";
+      outage.play(Fault::kError, [] { return false; });
+      EXPECT_EQ(outage.job().has_replaced, has_driver || room == 100);
+      EXPECT_EQ(outage.job().awaited.contains("db"), outage.job().has_replaced);
+    }
+  }
+}
+
+TEST(DataJobs, TheLookupsOfARestoreTouchNoVolume) {
+  DataWorld world(1);
+  const auto container = [&](DataStep step) {
+    const DataJob job{.id = "1", .request = {DataJobKind::kRestore, "shop"}, .steps = {std::move(step)}};
+    return data_run_spec(world.view(), world.book, job, {"image"}).value().at("TaskTemplate").at("ContainerSpec");
+  };
+  const Json open = container({kCheck, "i-a", {}, "abc"}), pull = container({kPull, "i-a"});
+  EXPECT_EQ(open.at("Command"), Json({"restic", "cat", "--no-lock", "--", "tree", "abc"}));
+  EXPECT_EQ(open.at("Mounts"), Json::array());
+  EXPECT_EQ(pull.at("Image"), "image");
+  EXPECT_FALSE(pull.contains("Mounts"));
 }
 
 TEST(DataJobs, AStoppedServiceHasAWarningUntilItRunsAgain) {

@@ -9,6 +9,7 @@
 #include "base/try.h"
 #include "compose/files.h"
 #include "docker/labels.h"
+#include "node/apps/data/data_plans.h"
 #include "node/apps/data/scratch_databases.h"
 #include "node/database/database_url.h"
 #include "node/database/postgres.h"
@@ -72,8 +73,8 @@ Task<Result<RunAccess>> DataAccess::database_access(DataJob job) {
   const Result<std::optional<ServerFacts>> found = co_await find_server_facts(client_, settings_.cluster, host);
   if (!found.ok()) co_return access_error(found.error());
   const std::optional<ServerFacts>& server = *found;
-  if (access.image.empty())
-    access.image = server ? postgres_image(server->version, kind == DataStep::kDump) : kDefaultPsqlImage;
+  const bool is_for_dump = kind == DataStep::kDump || pulls_dump_image(job.step());
+  if (access.image.empty()) access.image = server ? postgres_image(server->version, is_for_dump) : kDefaultPsqlImage;
   if (server && (kind == DataStep::kConnect || kind == DataStep::kLoad))
     access.environment["STORAGE_BYTES"] = std::to_string(server->storage_bytes);
   co_return co_await with_password(access, login->identity, login->password);
@@ -97,12 +98,12 @@ Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSe
 
 Task<Result<RunAccess>> DataAccess::access_for(DataJob job, std::optional<BackupSettings> backups, std::string key) {
   const DataStep::Kind kind = job.step().kind;
-  if (needs_database(kind)) co_return co_await database_access(job);
+  if (needs_database(kind) || pulls_dump_image(job.step())) co_return co_await database_access(job);
   const RunAccess access{backups && !backups->restic_image.empty() ? backups->restic_image : kDefaultResticImage};
   if (!needs_repository(kind)) co_return access;
   if (!backups) co_return fail_with(Error::kRefused, "the cluster has no backups");
   const std::optional<AppBackup>& source = job.request.source;
-  if (source && (kind == DataStep::kFetch || kind == DataStep::kFetchDump))
+  if (source && (kind == DataStep::kFetch || kind == DataStep::kFetchDump || opens_snapshot(job.step())))
     co_return co_await repository_access(access, *backups, source->app, source->key);
   co_return co_await repository_access(access, *backups, job.request.app, key);
 }

@@ -30,7 +30,7 @@ constexpr int64_t kRequestLifeSeconds = 3600;                      // until a le
 constexpr int64_t kJobKeptSeconds = 2 * kRequestLifeSeconds;       // so that no request is taken twice
 constexpr int64_t kRestoreKeptSeconds = 24 * kRequestLifeSeconds;  // so that its repetition is recognized
 constexpr int64_t kNodeWaitSeconds = 300;                          // enough for a reboot, or for a new instance
-constexpr int64_t kCleanupWaitSeconds = 90;                        // for a node to report to a new leader
+constexpr int64_t kShortNodeWaitSeconds = 90;                      // for a node to report to a new leader
 constexpr int64_t kRepeatDelaySeconds = 15;
 constexpr uint64_t kMaxAttempts = 3;
 constexpr int64_t kDataRunTimeoutSeconds = 12 * kRequestLifeSeconds;
@@ -307,7 +307,7 @@ void note_result(const DataView& view, DataBook& book, DataJob& job, const StepR
   }
   if (step.kind == Kind::kSwitch && is_move(job)) job.from = step.instance;
   if (step.kind == Kind::kForget) state.doomed.clear();
-  if (step.kind == Kind::kCheck) ++state.checks;
+  if (step.kind == Kind::kCheck && !opens_snapshot(step)) ++state.checks;
 }
 
 // Returns the steps that clean up after the present one has failed.
@@ -546,7 +546,7 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (kind == Kind::kDiscard || kind == Kind::kRemove || kind == Kind::kWarmUp) return go_on(view, book, job);
   // PostgreSQL has rolled it back.
   if (kind == Kind::kLoad && !is_lost && effect != StepEffect::kPartial && job.attempt == 0) job.has_replaced = false;
-  const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !(is_move(job) && job.holds);
+  const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !can_end_outage(job);
   if (is_worth_repeating ||
       ((is_lost || kind == Kind::kSwap) && must_be_finished(job) && view.node_of(job.step().instance) != nullptr)) {
     ++job.attempt;
@@ -601,6 +601,11 @@ bool may_hold(const DataView& view, const DataBook& book, const DataJob& job) {
          view.records.at(app).stage != AppStage::kMigrations;
 }
 
+bool can_end_outage(const DataJob& job) {
+  if (is_move(job)) return job.holds;
+  return job.request.kind == DataJobKind::kRestore && !job.has_replaced && !job.stopped.empty() && !job.awaited.empty();
+}
+
 Run run_of(const DataJob& job) {
   Run run{job.request.app, fmt::format("{}-{}-{}", job.id, job.next, job.attempt), to_string(job.request.kind),
           RunKind::kData};
@@ -645,9 +650,9 @@ Result<bool> may_run(const DataView& view, const DataJob& job) {
   TRY(check_overwritten(view, job));
   if (view.is_ready(instance))
     return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
-  const bool gives_up_cleanup =
-      job.step().kind == Kind::kDiscard && (waited >= kCleanupWaitSeconds || view.node_of(instance) == nullptr);
-  const bool is_urgent = (is_move(job) && job.holds) || gives_up_cleanup || job.step().kind == Kind::kWarmUp;
+  const bool ends_short_wait = (job.step().kind == Kind::kDiscard || can_end_outage(job)) &&
+                               (waited >= kShortNodeWaitSeconds || view.node_of(instance) == nullptr);
+  const bool is_urgent = (is_move(job) && job.holds) || ends_short_wait || job.step().kind == Kind::kWarmUp;
   if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && view.node_of(instance) != nullptr)))
     return false;
   return Failure{fmt::format("the node is {}", view.node_of(instance) == nullptr ? "gone" : "not ready")};

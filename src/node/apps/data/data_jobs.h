@@ -65,6 +65,9 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* 
 // Returns whether the application's deploy lets the job hold it. The undo of a restore does not wait for the tasks.
 bool may_hold(const DataView& view, const DataBook& book, const DataJob& job);
 
+// Returns whether the job keeps services stopped that would run again if it gave up. It then repeats no step.
+bool can_end_outage(const DataJob& job);
+
 // Returns the run of the job's present step.
 Run run_of(const DataJob& job);
 // Returns the job as it is, and as it will be at each later step whose run begins now: a backup's nodes save together.

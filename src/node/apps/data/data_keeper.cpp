@@ -11,6 +11,7 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/restore_deploys.h"
+#include "node/apps/data/run_result.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
 
@@ -22,12 +23,6 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
   const auto found =
       std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
   return found == book.jobs.end() ? nullptr : &*found;
-}
-
-StepEffect effect_of(const Error& error, const Run* run) {
-  if (error.code == Error::kInterrupted) return StepEffect::kUnknown;
-  if (run == nullptr || run->exit_code.value_or(kNotTried) == kNotTried) return StepEffect::kNotBegun;
-  return run->exit_code == kPartlyLoaded ? StepEffect::kPartial : StepEffect::kNone;
 }
 
 }  // namespace
@@ -112,16 +107,19 @@ Task<Status<>> DataKeeper::write(DataBook next) {
   co_return Status<>();
 }
 
+// A service that Docker refuses keeps no other stopped.
 Task<Status<>> DataKeeper::stop_and_start_services() {
+  Status<> all;
   for (const Service& service : parts_.observed.docker().services) {
     const DataJob* job = active_job(book_.value(), service.app);
     if (job == nullptr && !service.labels.contains(kStoppedLabel)) continue;
     std::optional<nlohmann::json> spec = spec_for_job(view(), job, service);
     if (!spec) continue;
-    CO_TRY(co_await update_service(parts_.docker, service, std::move(*spec)));
-    parts_.hurry();
+    const Status<> updated = co_await update_service(parts_.docker, service, std::move(*spec));
+    if (updated.ok()) parts_.hurry();
+    if (all.ok()) all = updated;
   }
-  co_return Status<>();
+  co_return all;
 }
 
 Task<Status<>> DataKeeper::remove_secrets() {

@@ -15,6 +15,14 @@ using DataSteps = std::vector<DataStep>;
 // The code of the errors that end when a node has booted or joined.
 inline constexpr Error::Code kLacksNode = Error::kNotFound;
 
+// Two lookups of a restore. The first pulls the image of pg_dump. The second opens one snapshot.
+inline bool pulls_dump_image(const DataStep& step) {
+  return step.kind == DataStep::kPull && step.service.empty();
+}
+inline bool opens_snapshot(const DataStep& step) {
+  return step.kind == DataStep::kCheck && !step.snapshot.empty();
+}
+
 // Leaves out the volumes that are lost. The nodes of an application that is running pause together.
 Result<DataSteps> plan_backup(const DataView& view, const std::string& app, bool is_running);
 // Everything after the application is held. Nothing is replaced before the whole backup has been fetched.

@@ -103,6 +103,7 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
       }
       return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
     case DataStep::kCheck:
+      if (opens_snapshot(step)) return {};
       return check_variables(view, state, job);
     case DataStep::kForget:
       // restic would take no tag for all snapshots.
@@ -132,6 +133,7 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
       {"StopSignal", "SIGKILL"},
       // restic tells by it whether a lock is that of a dead process.
       {"Hostname", run_of(job).id}};
+  if (opens_snapshot(step)) container["Command"] = {"restic", "cat", "--no-lock", "--", "tree", step.snapshot};
   access.environment.merge(script_variables(view, book, job));
   if (job.request.imported) access.environment.merge(import_variables(*job.request.imported));
   access.environment["NODE"] = step.instance;
@@ -215,8 +217,9 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
   if (step.kind == DataStep::kPull) {
     const std::vector<const Service*> services = view.services_of(run.app);
     const auto found = std::ranges::find(services, step.service, &Service::name);
-    if (found == services.end()) return fail_with(Error::kRefused, step.service + " no longer exists");
-    container = {{"Image", (*found)->task.image},
+    if (found == services.end() && !pulls_dump_image(step))
+      return fail_with(Error::kRefused, step.service + " no longer exists");
+    container = {{"Image", pulls_dump_image(step) ? access.image : (*found)->task.image},
                  {"Command", Json::array({kNoProgram})},
                  {"CapabilityDrop", Json::array({"ALL"})}};
   } else {

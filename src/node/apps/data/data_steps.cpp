@@ -114,17 +114,8 @@ Task<Result<StepResult>> DataKeeper::expire(std::string app, std::set<std::strin
 
 DataKeeper::Progress DataKeeper::follow_run(const DataJob& job) {
   const Run* run = booked_run(job);
-  if (run == nullptr || run->is_active()) {
-    // A node that is drained or paused may finish its run.
-    const Result<bool> may = run != nullptr && run->state == RunState::kRunning ? true : may_run(view(), job);
-    return may.ok() ? done_if(false) : Failure{may.error()};
-  }
+  if (!TRY(has_result(view(), job, run))) return done_if(false);
   if (job.step().kind == DataStep::kPull && has_pulled(*run)) return done_if(true);
-  // Docker reports these after its own restart, and after a reboot.
-  const bool is_killed = run->exit_code == 137 || run->exit_code == 255;
-  if (run->state == RunState::kLost || is_killed || (!run->exit_code && !run->instance.empty()))
-    return fail_with(Error::kInterrupted, run->why);
-  if (!run->exit_code) return Failure{run->why};
   const ReadyNodes ready = [this] { return ready_node_ids(parts_.observed.docker().nodes); };
   return in_background(job, [&] { return fetch_run_result(parts_.loop, parts_.docker, job.step(), *run, ready); });
 }

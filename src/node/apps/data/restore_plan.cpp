@@ -1,5 +1,6 @@
 // The steps of a restore: finds a node for each copy of its request.
 #include <algorithm>
+#include <map>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -194,6 +195,56 @@ Status<> check_still_lost(const DataView& view, const std::string& app, const Re
   return {};
 }
 
+// Returns the bytes that a step is sure to put on its node's own disk. A part has only the sum of its volumes.
+uint64_t certain_bytes(const DataView& view, const DataRequest& request, const DataStep& fetch) {
+  const std::vector<BackupPart>& parts = request.source.value().parts;
+  const auto part = std::ranges::find(parts, fetch.snapshot, &BackupPart::snapshot);
+  if (part == parts.end() || fetch.volumes.size() < part->volumes.size()) return 0;
+  for (const Service* service : view.users_of(request.app, fetch.volumes)) {
+    for (const Mount& mount : service->task.mounts) {
+      if (fetch.volumes.contains(mount.source) && mount.volume_options.contains("DriverConfig")) return 0;
+    }
+  }
+  return part->bytes;
+}
+
+Status<> check_room(const DataView& view, const DataRequest& request, const DataSteps& fetches) {
+  std::map<std::string, uint64_t> needs;  // by instance
+  for (const DataStep& fetch : fetches) needs[fetch.instance] += certain_bytes(view, request, fetch);
+  for (const auto& [instance, bytes] : needs) {
+    const uint64_t room = free_disk_bytes(view, instance).value_or(bytes);
+    if (room < bytes)
+      return Failure{
+          fmt::format("the backup needs {} MiB next to the present files, and {} has {} MiB left. Make "
+                      "room there, or first move the volumes with \"terrace apps volumes move\"",
+                      bytes >> 20U, instance, room >> 20U)};
+  }
+  return {};
+}
+
+// Returns the steps that try, while the application still runs, what the later ones need: their nodes, their images,
+// the bucket and the snapshots. None makes a draft: the backup would trust it for a file that has kept its time.
+Result<DataSteps> plan_lookups(const DataView& view, const DataRequest& request, const DataSteps& later) {
+  const AppBackup& source = request.source.value();
+  const BackupPart any = source.parts.empty() ? source.database.value_or(BackupPart()) : source.parts.front();
+  DataSteps steps;
+  for (const DataStep& step : later) {
+    if (step.kind == DataStep::kDump) steps.push_back({DataStep::kPull, step.instance});
+    if (step.kind == DataStep::kFetch) steps.push_back({DataStep::kCheck, step.instance, {}, step.snapshot});
+    if (step.kind == DataStep::kSave) TRY(require_ready(view, step.instance, step.volumes));
+  }
+  for (const DataStep& step : later) {
+    const auto is_on_its_node = [&](const DataStep& each) {
+      return opens_snapshot(each) && each.instance == step.instance;
+    };
+    const bool saves = step.kind == DataStep::kSave || (step.kind == DataStep::kSaveDump && !source.database);
+    if (saves && !any.snapshot.empty() && std::ranges::none_of(steps, is_on_its_node))
+      steps.push_back({DataStep::kCheck, step.instance, {}, any.snapshot});
+  }
+  const auto has_tasks = [](const Service* service) { return service->is_replicated() && service->replicas > 0; };
+  return std::ranges::any_of(view.services_of(request.app), has_tasks) ? steps : DataSteps();
+}
+
 void add_as(DataSteps& steps, const DataSteps& places, DataStep::Kind kind) {
   for (DataStep step : places) {
     step.kind = kind;
@@ -211,6 +262,7 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   RestoredCopies copies = TRY(requested_copies(view, request, source));
   if (request.scope.is_for_lost) TRY(check_still_lost(view, app, copies));
   const DataSteps fetches = TRY(RestorePlacement(view, app, source, std::move(copies)).run());
+  TRY(check_room(view, request, fetches));
   DataSteps steps;
   for (const DataStep& fetch : fetches) {
     std::set<std::string> added = fetch.volumes;
@@ -224,14 +276,16 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   const DataStep fetch_dump{DataStep::kFetchDump, loader, {}, source.database.value_or(BackupPart()).snapshot};
   // The dump is read once while the application still runs.
   if (source.database) steps.insert(steps.end(), {fetch_dump, {DataStep::kConnect, loader}});
-  steps.push_back({DataStep::kStop});
   const auto has_files = [&](const VolumeCopy& copy) {
     return copy.belongs_to(app) && copy.is_live() && !copy.is_empty;
   };
   const bool has_data = std::ranges::any_of(view.ledger.copies, has_files) || view.has_database(app);
   const bool backs_up = has_data && !request.skips_backup;
-  if (backs_up) std::ranges::copy(TRY(plan_backup(view, app, false)), std::back_inserter(steps));
-  add_as(steps, fetches, DataStep::kFetch);
+  DataSteps later = backs_up ? TRY(plan_backup(view, app, false)) : DataSteps();
+  add_as(later, fetches, DataStep::kFetch);
+  std::ranges::copy(TRY(plan_lookups(view, request, later)), std::back_inserter(steps));
+  steps.push_back({DataStep::kStop});
+  std::ranges::copy(later, std::back_inserter(steps));
   // That backup's dump takes the place of this one, so that a node needs room for only one.
   if (source.database && !request.imported && backs_up) steps.push_back(fetch_dump);
   // The database goes first: it can still refuse.

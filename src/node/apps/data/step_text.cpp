@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "node/apps/data/data_plans.h"
+
 namespace terrace::node {
 
 std::string step_text(const DataJob& job) {
@@ -44,9 +46,10 @@ std::string step_text(const DataJob& job) {
       {Kind::kForget, "Pruning the repository on {node}"},
       {Kind::kOther, "Taking a step of a later version"}};
   const DataStep& step = job.step();
-  return fmt::format(
-      fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app), fmt::arg("node", step.instance),
-      fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))), fmt::arg("service", step.service));
+  return fmt::format(fmt::runtime(kTexts.at(step.kind)), fmt::arg("app", job.request.app),
+                     fmt::arg("node", step.instance),
+                     fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))),
+                     fmt::arg("service", pulls_dump_image(step) ? "pg_dump" : step.service));
 }
 
 }  // namespace terrace::node

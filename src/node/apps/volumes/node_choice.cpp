@@ -138,6 +138,11 @@ Result<std::string, NoNode> choose_node(const VolumeView& view, const VolumeLedg
   return Failure{std::move(none)};
 }
 
+std::optional<uint64_t> free_disk_bytes(const VolumeView& view, const std::string& instance) {
+  const std::optional<Space> disk = disk_of(view, instance);
+  return disk ? std::optional(free_bytes(*disk)) : std::nullopt;
+}
+
 uint64_t room_for(const VolumeView& view, const VolumeUser& user, const std::string& instance) {
   uint64_t room = std::min(user.per_node, user.replicas);
   const SwarmNode* node = view.node_of(instance);

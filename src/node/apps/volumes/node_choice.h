@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -30,6 +31,9 @@ struct NoNode {
 // Returns a ready node that meets the constraints, and has room for the reservations and the data. It prefers a worker,
 // then a disk that is not nearly full, then few volumes, and then free space.
 Result<std::string, NoNode> choose_node(const VolumeView& view, const VolumeLedger& ledger, const NodeNeed& need);
+
+// Returns the room on the disk with an instance's volumes, unless it has not reported that.
+std::optional<uint64_t> free_disk_bytes(const VolumeView& view, const std::string& instance);
 
 // Returns how many tasks of the user fit on an instance, next to those of other services.
 uint64_t room_for(const VolumeView& view, const VolumeUser& user, const std::string& instance);
