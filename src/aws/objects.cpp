@@ -31,7 +31,43 @@ Task<Status<ApiError>> delete_one_by_one(S3Caller s3, std::string bucket, std::v
   co_return Status<ApiError>{};
 }
 
+enum class Listing : uint8_t { kUnknown, kMissing, kListed };
+
+// A listing of the key alone shows what `error`, of GetObject, means.
+Task<Listing> explain_denial(S3Caller s3, std::string bucket, std::string key, ApiError error) {
+  if (error.code != "AccessDenied") co_return Listing::kUnknown;
+  Json params = Json::object();
+  params["Bucket"] = bucket;
+  params["MaxKeys"] = 1;
+  const ApiResult whole = co_await call_s3(s3, "ListObjectsV2", std::move(params));
+  if (whole.ok() || whole.error().code != "AccessDenied") co_return Listing::kUnknown;
+  const Result<std::vector<std::string>, ApiError> keys = co_await list_objects(s3, std::move(bucket), key);
+  if (!keys.ok()) co_return Listing::kUnknown;
+  co_return std::ranges::binary_search(*keys, key) ? Listing::kListed : Listing::kMissing;
+}
+
+Task<ApiResult> get_once(S3Caller s3, Json params, size_t max_body_bytes) {
+  if (max_body_bytes == 0) return call_s3(s3, "GetObject", std::move(params));
+  CallOptions options;
+  options.max_body_bytes = max_body_bytes;
+  return s3.client.call("s3", "GetObject", std::move(params), std::move(options));
+}
+
 }  // namespace
+
+Task<ApiResult> get_object(S3Caller s3, Json params, size_t max_body_bytes) {
+  ApiResult answer = co_await get_once(s3, params, max_body_bytes);
+  if (answer.ok() || params.contains("VersionId")) co_return answer;
+  ApiError error = answer.error();
+  const Listing listing = co_await explain_denial(s3, text_at(params, "Bucket"), text_at(params, "Key"), error);
+  if (listing == Listing::kMissing) {
+    error.code = "NoSuchKey";
+    co_return Failure<ApiError>{std::move(error)};
+  }
+  // An object that is listed may have been written since the denial.
+  if (listing == Listing::kListed) answer = co_await get_once(s3, params, max_body_bytes);
+  co_return answer;
+}
 
 Task<ApiResult> call_s3(S3Caller s3, std::string operation, Json params, bool every_page) {
   if (s3.young != nullptr)
@@ -42,14 +78,10 @@ Task<ApiResult> call_s3(S3Caller s3, std::string operation, Json params, bool ev
 
 Task<Result<std::optional<StoredObject>, ApiError>> read_object(S3Caller s3, std::string bucket, std::string key,
                                                                 Json more) {
-  const bool is_current = !more.contains("VersionId");
-  Json params = request(bucket, key, std::move(more));
-  ApiResult answer = co_await call_s3(s3, "GetObject", params);
-  Listing listing = Listing::kUnknown;
-  if (!answer && is_current) listing = co_await explain_denial(s3, bucket, key, answer.error());
-  if (listing == Listing::kListed) answer = co_await call_s3(s3, "GetObject", params);
+  Json params = request(std::move(bucket), std::move(key), std::move(more));
+  const ApiResult answer = co_await get_object(s3, std::move(params));
   std::optional<StoredObject> found;
-  if (!answer && (listing == Listing::kMissing || is_absent(answer.error()))) co_return found;
+  if (!answer && is_absent(answer.error())) co_return found;
   if (!answer) co_return Failure<ApiError>{answer.error()};
   found.emplace();
   found->body = base64_decode(text_at(*answer, "Body")).value_or("");
@@ -163,18 +195,6 @@ Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::
   for (const Json& object : contents) keys.push_back(text_at(object, "Key"));
   std::sort(keys.begin(), keys.end());
   co_return keys;
-}
-
-Task<Listing> explain_denial(S3Caller s3, std::string bucket, std::string key, ApiError error) {
-  if (error.code != "AccessDenied") co_return Listing::kUnknown;
-  Json params = Json::object();
-  params["Bucket"] = bucket;
-  params["MaxKeys"] = 1;
-  const ApiResult whole = co_await call_s3(s3, "ListObjectsV2", std::move(params));
-  if (whole.ok() || whole.error().code != "AccessDenied") co_return Listing::kUnknown;
-  const Result<std::vector<std::string>, ApiError> keys = co_await list_objects(s3, std::move(bucket), key);
-  if (!keys.ok()) co_return Listing::kUnknown;
-  co_return std::ranges::binary_search(*keys, key) ? Listing::kListed : Listing::kMissing;
 }
 
 }  // namespace terrace::aws

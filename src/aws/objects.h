@@ -46,10 +46,8 @@ Task<Result<bool, ApiError>> remove_object(S3Caller s3, std::string bucket, std:
 // The keys that begin with `prefix`, sorted. Nothing where there is no such bucket.
 Task<Result<std::vector<std::string>, ApiError>> list_objects(S3Caller s3, std::string bucket, std::string prefix);
 
-// S3 says that an object is missing only to a caller who may list the whole bucket, and denies the request to others.
-// A listing of the key alone shows what `error`, of GetObject, means. An object that is listed may have been written
-// since, so the caller asks for it once more.
-enum class Listing : uint8_t { kUnknown, kMissing, kListed };
-Task<Listing> explain_denial(S3Caller s3, std::string bucket, std::string key, ApiError error);
+// Sends GetObject. S3 says that an object is missing only to a caller who may list the whole bucket, and denies the
+// request to others. This fails with NoSuchKey for both. `max_body_bytes` is as in CallOptions.
+Task<ApiResult> get_object(S3Caller s3, nlohmann::json params, size_t max_body_bytes = 0);
 
 }  // namespace terrace::aws

@@ -20,16 +20,10 @@ Json address(const std::string& bucket, std::string key) {
 }  // namespace
 
 Task<Result<std::optional<StoredObject>>> BucketStore::get(std::string key, size_t max_bytes) {
-  aws::CallOptions options;
-  if (max_bytes != kNoLimit) options.max_body_bytes = max_bytes + 1;
-  aws::ApiResult answer = co_await client_.call("s3", "GetObject", address(bucket_, key), options);
   const aws::S3Caller s3{client_};
-  aws::Listing listing = aws::Listing::kUnknown;
-  if (!answer.ok()) listing = co_await aws::explain_denial(s3, bucket_, key, answer.error());
-  if (listing == aws::Listing::kListed)
-    answer = co_await client_.call("s3", "GetObject", address(bucket_, key), options);
-  if (!answer.ok() && (listing == aws::Listing::kMissing || answer.error().code == "NoSuchKey"))
-    co_return std::optional<StoredObject>();
+  const size_t limit = max_bytes == kNoLimit ? 0 : max_bytes + 1;
+  const aws::ApiResult answer = co_await aws::get_object(s3, address(bucket_, key), limit);
+  if (!answer.ok() && answer.error().code == "NoSuchKey") co_return std::optional<StoredObject>();
   if (!answer.ok()) co_return Failure{to_error_(answer.error())};
   co_return std::optional(StoredObject{base64_decode(text_at(*answer, "Body")).value_or(""), text_at(*answer, "ETag"),
                                        text_at(*answer, "VersionId"), text_at(*answer, "LastModified")});
