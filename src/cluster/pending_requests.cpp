@@ -48,10 +48,16 @@ std::vector<const PendingRequest*> requests_ahead(const AppsReport& report, cons
   return ahead;
 }
 
+std::string obstacle_text(const std::string& obstacle) {
+  return "Waiting: " + obstacle;
+}
+
 std::string state_text(const AppsReport& report, const PendingRequest& request) {
   std::vector<std::string> titles;
   for (const PendingRequest* each : awaited_by(report, request)) titles.push_back(each->title());
   if (!titles.empty()) return "Waits for " + joined(titles);
+  if (!request.obstacle.empty())
+    return (request.doing.empty() ? "" : request.doing + ". ") + obstacle_text(request.obstacle);
   return request.doing.empty() ? "Waits for the swarm leader" : request.doing;
 }
 
@@ -74,9 +80,12 @@ std::vector<std::string> WaitNotes::news(const AppsReport& report, const Pending
   for (const PendingRequest* each : requests_ahead(report, request)) {
     if (told_.insert(each->id + ending_command(*each)).second) lines.push_back(cause_of(report, *each));
   }
-  if (request.type == PendingRequest::kRun && request.doing.starts_with("Waiting: ") &&
-      told_.insert(request.doing).second)
-    lines.push_back(request.doing + ". It fails after 10 minutes. " + cancel_advice(request.app, request.id));
+  // A deploy reports its obstacle with its services.
+  if (request.type == PendingRequest::kChange || request.obstacle.empty() || !told_.insert(request.obstacle).second)
+    return lines;
+  std::string& line = lines.emplace_back(obstacle_text(request.obstacle) + ".");
+  if (request.type == PendingRequest::kRun) line += " It fails after 10 minutes.";
+  if (!ending_command(request).empty()) line += " " + cancel_advice(request.app, request.id);
   return lines;
 }
 

@@ -15,6 +15,9 @@ const PendingRequest* find_request(const AppsReport& report, const std::string& 
 // Returns the requests that `request` waits for, and then those that they wait for.
 std::vector<const PendingRequest*> requests_ahead(const AppsReport& report, const PendingRequest& request);
 
+// Returns "Waiting: the node i-1 is down".
+std::string obstacle_text(const std::string& obstacle);
+
 // Returns "Waits for the run 1a2b3c4d (web)", or else what the request is doing.
 std::string state_text(const AppsReport& report, const PendingRequest& request);
 
@@ -27,7 +30,7 @@ std::vector<std::string> wait_causes(const AppsReport& report, const PendingRequ
 // Returns "To cancel it, run ...".
 std::string cancel_advice(const std::string& app, const std::string& id);
 
-// Tells a command's user once about each request that its own waits for.
+// Tells a command's user once about each request and each obstacle that its own request waits for.
 class WaitNotes {
  public:
   // Returns the lines that are new.

@@ -98,6 +98,11 @@ void describe(Fields& fields, Withdrawal& withdrawal) {
   fields.always("who", withdrawal.who);
 }
 
+void describe(Fields& fields, JoinedDeploy& joined) {
+  fields.required("request", joined.request);
+  fields.required("earlier", joined.earlier);
+}
+
 void describe(Fields& fields, DesiredApp& desired) {
   fields.layout = Layout::kIndented;
   fields.required("request", desired.request);
@@ -118,6 +123,8 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("project", desired.project);
   fields.optional("sent", desired.sent);
   fields.optional("withdrawn", desired.withdrawn);
+  fields.optional("joined", desired.joined);
+  fields.optional("remarks", desired.remarks);
 }
 
 void describe(Fields& fields, Awaited& awaited) {

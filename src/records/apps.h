@@ -87,6 +87,13 @@ struct Withdrawal {
   bool operator==(const Withdrawal&) const = default;
 };
 
+// A request that keeps the version, such as a scale, and so completes a deploy that had not ended.
+struct JoinedDeploy {
+  std::string request;            // later requests keep this, but it does not apply to them
+  std::set<std::string> earlier;  // the deploy, and those that have joined it before
+  bool operator==(const JoinedDeploy&) const = default;
+};
+
 // The desired state of an application.
 struct DesiredApp {
   std::string request;  // a new id for each request
@@ -107,6 +114,8 @@ struct DesiredApp {
   std::optional<ProjectOrigin> project = {};  // nullopt until a command of version 0.3 has deployed it
   int64_t sent = 0;                           // the time of `change`, in milliseconds
   std::optional<Withdrawal> withdrawn = {};   // the last one
+  std::optional<JoinedDeploy> joined = {};    // the last one
+  std::set<std::string> remarks = {};         // the hashes of those that the last deploy had about its files
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }

@@ -71,6 +71,10 @@ PendingRequest pending_job(const std::string& id, const DataRequest& request) {
   PendingRequest job{request.app, id, PendingRequest::kJob, to_string(request.kind), one_line(request.volume)};
   if (request.imported) job.kind = request.source && request.source->database ? "import" : "copy";
   if (request.source && !request.imported) job.subject = one_line("backup " + request.source->id);
+  if (request.kind == DataJobKind::kMove) {
+    job.node = one_line(request.instance);
+    job.target = one_line(request.target);
+  }
   job.who = one_line(request.origin.who);
   job.sent = sending_time(request.sent, request.time);
   return job;
@@ -91,6 +95,9 @@ void describe(Fields& fields, PendingRequest& request) {
   if (!request.awaited.empty()) fields.always("waits_since", AsTime{request.waits_since});
   fields.optional("final", request.why_final);
   fields.optional("stopping", request.is_stopping);
+  fields.optional("obstacle", request.obstacle);
+  fields.optional("node", request.node);
+  fields.optional("target", request.target);
 }
 
 void describe(Fields& fields, CancelRequest& request) {

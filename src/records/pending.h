@@ -24,11 +24,14 @@ struct PendingRequest {
   std::string subject = {};  // a version, a service, a backup or a volume; may be empty
   std::string who = {};
   int64_t sent = 0;                    // milliseconds since 1970. Requests take effect in this order
-  std::string doing = {};              // empty until it begins, unless something outside of the requests is in its way
+  std::string doing = {};              // empty until it begins
   std::set<std::string> awaited = {};  // the IDs of the requests that it waits for
   int64_t waits_since = 0;             // for those, in seconds since 1970
   std::string why_final = {};          // sentences about what happens next, once it can't be cancelled
   bool is_stopping = false;            // it is cancelled or over, but a task or its cleanup has not ended
+  std::string obstacle = {};           // what is in its way outside of the requests: "the node i-1 is down"
+  std::string node = {};               // a move: from where
+  std::string target = {};             // a move: to where; empty if the swarm leader chooses
 
   std::string title() const;  // "the run 1a2b3c4d (web)"
   std::string cancel_command() const { return "terrace apps cancel " + app + " " + id; }

@@ -36,6 +36,23 @@ Result<std::string, aws::ApiError> bucket_region(const Cluster& cluster) {
   return region.empty() ? std::string("us-east-1") : region;
 }
 
+// A change that keeps the version also completes the deploy in `desired`, if that has not ended. Records that for the
+// deploy's command, and returns the sentences for this one. They are empty if there is no such deploy.
+std::string join_deploy(const std::string& app, const AppReport* reported, const Change& change, DesiredApp& desired) {
+  const bool keeps_version = change.action == "scale" || change.action == "restart" || change.action == "secret";
+  const bool has_ended = reported != nullptr && reported->request == desired.request && reported->is_ended;
+  if (!keeps_version || has_ended || desired.is_removed || desired.request == desired.job) return "";
+  const PendingRequest earlier = pending_change(app, desired);
+  const bool has_joined = desired.joined && desired.joined->request == desired.request;
+  if (!has_joined && earlier.kind != "deploy" && earlier.kind != "rollback") return "";
+  if (!has_joined) desired.joined.emplace();
+  desired.joined->earlier.insert(desired.request);
+  desired.joined->request = change.id;
+  return fmt::format(
+      "This request joins {}, from {}, which has not ended. Both take effect, fail or are cancelled together.",
+      earlier.title(), earlier.who);
+}
+
 }  // namespace
 
 Failure<Error> refused(const AppProblem& problem) {
@@ -269,21 +286,19 @@ Result<DesiredApp> Apps::read_desired(const std::string& app, StoredObject* obje
   return desired;
 }
 
-Status<> Apps::follow_report(const std::string& app, DesiredApp& desired) {
-  const AppsReport all = TRY(report());
+void Apps::follow_report(const AppsReport& all, const std::string& app, DesiredApp& desired) {
   const AppReport* reported = find_app(all, app);
-  if (reported == nullptr || reported->request != desired.request) return {};
+  if (reported == nullptr || reported->request != desired.request) return;
   desired.looks_up = false;
   if (reported->is_ended && reported->state != AppState::kFailed) desired.migrates = false;
   if (!std::exchange(has_warned_, true)) {
     for (const ServiceView& service : reported->services)
       reporter.caution(service.volume_loss);  // the next request clears it
   }
-  if (reported->state != AppState::kRolledBack) return {};
+  if (reported->state != AppState::kRolledBack) return;
   desired.version = reported->version;
   desired.scales = reported->scales;
   desired.restarts = reported->restarts;
-  return {};
 }
 
 Change Apps::new_change(const std::string& action, const std::string& detail) const {
@@ -291,9 +306,12 @@ Change Apps::new_change(const std::string& action, const std::string& detail) co
 }
 
 Result<std::string> Apps::update_desired(const std::string& app, const Change& change, const Edit& edit) {
+  std::string joined_note;
   TRY(edit_desired(app, [&](DesiredApp& desired) -> Status<> {
     if (desired.request == change.id) return {};  // a write conflicted with its own first attempt
-    TRY(follow_report(app, desired));
+    const AppsReport all = TRY(report());
+    joined_note = join_deploy(app, find_app(all, app), change, desired);
+    follow_report(all, app, desired);
     if (desired.is_removed) {
       desired.scales.clear();
       desired.maintenance.reset();
@@ -308,6 +326,7 @@ Result<std::string> Apps::update_desired(const std::string& app, const Change& c
     desired.time = rfc3339(cluster.loop.clock().wall());
     return {};
   }));
+  reporter.note(joined_note);
   return change.id;
 }
 

@@ -82,7 +82,7 @@ class Apps {
   Result<DesiredApp> read_desired(const std::string& app, StoredObject* object = nullptr);
   // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
   // look-up of tags, migrations, and a version or scale that was rolled back.
-  Status<> follow_report(const std::string& app, DesiredApp& desired);
+  void follow_report(const AppsReport& all, const std::string& app, DesiredApp& desired);
   // Returns a change by this user, with a new ID.
   Change new_change(const std::string& action, const std::string& detail = "") const;
   // Updates the desired state of `app`, and notifies the swarm leader. `edit` is called again after a concurrent write.

@@ -132,7 +132,7 @@ Result<DataJobReport> await_data_job(Apps& apps, const JobName& name, Duration t
       for (const std::string& line : notes.news(report, *own)) apps.reporter.say("  " + line);
       if (!own->why_final.empty()) continues = goes_on + own->why_final;
       for (const std::string& cause : wait_causes(report, *own)) continues += "\n\n" + cause;
-      if (!own->awaited.empty()) state = state_text(report, *own);
+      if (!own->awaited.empty() || !own->obstacle.empty()) state = state_text(report, *own);
     }
     apps.reporter.progress(state);
     if (job == nullptr) return Poll::kWaiting;

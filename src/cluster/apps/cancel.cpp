@@ -115,6 +115,13 @@ Result<PendingRequest> ended_request(Apps& apps, const AppsReport& report, const
   if (desired && short_request_id(desired->request) == id) return pending_change(app, *desired);
   if (desired && desired->withdrawn && short_request_id(desired->withdrawn->request) == id)
     return PendingRequest{app, id, PendingRequest::kChange, "request"};
+  const auto is_named = [&](const std::string& each) { return short_request_id(each) == id; };
+  if (desired && desired->joined && desired->joined->request == desired->request &&
+      std::ranges::any_of(desired->joined->earlier, is_named)) {
+    const PendingRequest later = pending_change(app, *desired);
+    return refuse(fmt::format("The request {} is now part of {}, from {}", id, later.title(), later.who),
+                  fmt::format("To cancel both, run \"{}\".", later.cancel_command()));
+  }
   return refuse(fmt::format("{} has no request {}", app, id), "To list the requests, run \"terrace apps\".");
 }
 
@@ -176,6 +183,7 @@ Result<std::string> await_cancel(Apps& apps, const PendingRequest& request, Dura
                             .timed_out = {Error::kTimeout, "The request has not stopped yet"}};
   std::string who;
   bool was_listed = false;
+  WaitNotes notes;
   TRY(await_leader(apps.cluster, apps.reporter, options, continues, [&]() -> Result<Poll> {
     const AppsReport report = TRY(apps.report());
     const PendingRequest* pending = find_request(report, request.app, request.id);
@@ -193,8 +201,11 @@ Result<std::string> await_cancel(Apps& apps, const PendingRequest& request, Dura
     was_listed = was_listed || pending != nullptr;
     if (const Status<> is_current = apps.require_recent(report); !is_current.ok())
       return fail_with(Error::kTimeout, is_current.error().message, is_current.error().detail);
-    apps.reporter.progress(pending != nullptr && pending->is_stopping ? pending->doing
-                                                                      : "Waiting for the swarm leader");
+    const bool is_stopping = pending != nullptr && pending->is_stopping;
+    if (is_stopping) {
+      for (const std::string& line : notes.news(report, *pending)) apps.reporter.say("  " + line);
+    }
+    apps.reporter.progress(is_stopping ? state_text(report, *pending) : "Waiting for the swarm leader");
     return Poll::kWaiting;
   }));
   return who;

@@ -108,6 +108,7 @@ Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::strin
     desired.version = name;
     desired.looks_up = desired.migrates = true;
     desired.unlists = plan.unlists;
+    desired.remarks = plan.remarks;
     desired.is_removed = false;
     return {};
   }));
@@ -173,12 +174,13 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
   for (const auto& [service, count] : changes)
     words.push_back(service + "=" + (count ? std::to_string(*count) : "file"));
   const std::string id =
-      TRY(apps.update_desired(app, apps.new_change("scale", joined(words, " ")), [&](DesiredApp& desired) {
+      TRY(apps.update_desired(app, apps.new_change("scale", joined(words, " ")), [&](DesiredApp& desired) -> Status<> {
+        if (desired.is_removed) return unknown_app(app);
         for (const auto& [service, count] : changes) {
           desired.scales.erase(service);
           if (count) desired.scales[service] = *count;
         }
-        return Status<>();
+        return {};
       }));
   return AppRequest{.app = app, .id = id, .verb = "scale"};
 }

@@ -30,6 +30,7 @@ struct DeployPlan {
   std::set<std::string> builds;                            // the services whose images are built
   std::map<std::string, app::SecretValue> stored_secrets;  // the current values in SSM, by key
   std::set<std::string> changed_secrets;
+  std::set<std::string> remarks;  // as in DesiredApp
   bool awaits_database = false;
   bool unlists = false;
 

@@ -56,13 +56,14 @@ class RequestWait {
     } else {
       const DesiredApp desired = TRY(apps_.run("Reading the desired state", kDesiredApp.of(app_).read(apps_.store())))
                                      .value.value_or(DesiredApp());
+      follow_joined(desired);
       if (desired.withdrawn && desired.withdrawn->request == request_)
         return fail_with(Error::kConflict, "This request was cancelled by " + desired.withdrawn->who,
                          app_ + " stays as it was.");
       if (desired.request != request_)
         return fail_with(Error::kConflict,
-                         fmt::format("This request was superseded by {} from {}",
-                                     desired.is_removed ? "a removal" : desired.version, desired.who),
+                         fmt::format("This request was superseded by {}, from {}",
+                                     pending_change(app_, desired).title(), desired.who),
                          fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
       if (desired.is_removed && app == nullptr && !report.time.empty()) return Poll::kDone;
     }
@@ -91,13 +92,26 @@ class RequestWait {
                        app_);
   }
 
+  // Goes on with the later request that completes this one.
+  void follow_joined(const DesiredApp& desired) {
+    if (!desired.joined || !desired.joined->earlier.contains(request_)) return;
+    if (desired.withdrawn && desired.withdrawn->request == desired.joined->request &&
+        desired.withdrawn->back_to == request_)
+      return;  // this one had begun, and goes on alone
+    request_ = desired.joined->request;
+    if (desired.request != request_) return;
+    const PendingRequest later = pending_change(app_, desired);
+    say_once(request_,
+             fmt::format("{} has added {} to this request. Both take effect together.", later.who, later.title()));
+  }
+
   // Reports the requests that this one waits for. Returns its state.
   std::string follow_queue(const AppsReport& report) {
     continues = progress_advice();
     const PendingRequest* own = find_request(report, app_, short_request_id(request_));
     if (own == nullptr) return "";
     for (const std::string& line : notes_.news(report, *own)) say_once(line, line);
-    if (own->doing.starts_with("Waiting: ")) say_once(own->doing.substr(own->doing.find(' ') + 1), own->doing);
+    if (!own->obstacle.empty()) say_once(own->obstacle, obstacle_text(own->obstacle));
     if (own->why_final.empty()) continues += " " + cancel_advice(app_, own->id);
     for (const std::string& cause : wait_causes(report, *own)) continues += "\n\n" + cause;
     return state_text(report, *own);
@@ -123,7 +137,7 @@ class RequestWait {
   void show_services(const AppReport& app) {
     waiting_.clear();
     if (app.state == AppState::kRemoving) return;
-    if (!app.waiting.empty()) say_once(app.waiting, "Waiting: " + app.waiting);
+    if (!app.waiting.empty()) say_once(app.waiting, obstacle_text(app.waiting));
     if (app.state == AppState::kDeploying && !app.failed.empty())
       say_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {

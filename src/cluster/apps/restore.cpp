@@ -21,6 +21,7 @@
 #include "cluster/apps/own_images.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
+#include "cluster/apps/volumes.h"
 #include "cluster/data_requests.h"
 #include "compose/files.h"
 
@@ -57,13 +58,21 @@ Result<std::vector<AppBackup>> named_backups(std::vector<AppBackup> backups, con
   return backups;
 }
 
+// Returns the parts that the options name, as the backups name them.
+std::set<std::string> whole_names(const RestoreOptions& options, const std::vector<AppBackup>& backups) {
+  std::set<std::string> known, parts;
+  for (const AppBackup& each : backups) known.merge(each.volumes());
+  for (const std::string& part : options.scope.only) parts.insert(whole_volume_name(options.app, part, known));
+  return parts;
+}
+
 class Restore {
  public:
   Restore(Apps& apps, const RestoreOptions& options)
       : apps_(apps),
         cluster_(apps.cluster),
         options_(options),
-        target_(options.target()),
+        target_(options_.target()),
         source_(cluster_.aws().client(), backup_bucket(apps, options.from), advised) {}
 
   Result<RequestedRestore> run() {
@@ -71,6 +80,7 @@ class Restore {
     const std::vector<AppBackup> backups =
         TRY(named_backups(TRY(list_backups(apps_, source_.bucket(), options_.app)), options_));
     report_ = TRY(data_report(apps_, true));
+    options_.scope.only = whole_names(options_, backups);
     TRY(choose_backup(backups));
     const RestoreIdentity identity{target_, backup_.id, options_.scope};
     const std::string running = TRY(running_restore(apps_.reporter, report_, identity));
@@ -496,7 +506,7 @@ class Restore {
 
   Apps& apps_;
   const Cluster& cluster_;
-  const RestoreOptions& options_;
+  RestoreOptions options_;
   const std::string& target_;
   BucketStore source_;
   AppBackup backup_;

@@ -33,9 +33,11 @@ Result<std::string> running_restore(Reporter& reporter, const AppsReport& report
     const std::string doing =
         fmt::format("{} is being restored from {}{}", job.app, job.source, app::scope_options(job.scope));
     if (job.source != restore.source || job.scope != restore.scope) {
+      const PendingRequest* pending = find_request(report, job.app, job.id);
+      const bool can_cancel = pending != nullptr && !ending_command(*pending).empty();
       if (!job.is_starting)
         return refuse(doing, "Wait until that restore starts the tasks. Then another may take its place." +
-                                 (job.has_replaced ? "" : " " + cancel_advice(job.app, job.id)));
+                                 (can_cancel ? " " + cancel_advice(job.app, job.id) : ""));
       reporter.say(doing + ". That data is in place, and this restore replaces it.");
       continue;
     }

@@ -7,6 +7,7 @@
 
 #include "app/volumes/users.h"
 #include "cluster/apps/backups.h"
+#include "cluster/apps/cancel.h"
 #include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
 
@@ -16,11 +17,29 @@ namespace {
 
 using CopyReports = std::vector<VolumeReport>;
 
+// For a command that names no application. It must not guess one.
+std::string name_among(const CopyReports& copies, const std::string& given) {
+  if (std::ranges::count(copies, given, &VolumeReport::name) > 0) return given;
+  const std::string app = given.substr(0, given.find(':'));
+  std::set<std::string> names;
+  for (const VolumeReport& each : copies) {
+    if (each.app == app && app != given) names.insert(each.name);
+  }
+  return whole_volume_name(app, given, names);
+}
+
 Result<CopyReports> selected_copies(CopyReports copies, const std::string& volume, const std::string& node) {
+  std::set<std::string> meant;
+  for (const VolumeReport& each : copies) {
+    if (each.name == each.app + "_" + volume) meant.insert(each.app + ":" + volume);
+  }
   std::erase_if(copies, [&](const VolumeReport& each) {
     return each.name != volume || (!node.empty() && each.instance != node);
   });
   if (!copies.empty()) return copies;
+  if (!meant.empty())
+    return refuse("The volume " + volume + " needs the name of its application",
+                  fmt::format("Write {}.", fmt::join(meant, " or ")));
   return refuse("There is no volume " + volume + (node.empty() ? "" : " on " + node),
                 "To list them, run \"terrace apps volumes\".");
 }
@@ -70,7 +89,33 @@ Result<std::string> staying_files(const Apps& apps, const AppsReport& report, co
                      use->storage.kind == app::Storage::kVolume ? "with its driver" : "in " + use->storage.path);
 }
 
+// Returns the last move of the volume that waits or runs, if it is the wanted one. `node` may be empty.
+Result<std::optional<JobName>> same_move(const Apps& apps, const AppsReport& report, const std::string& volume,
+                                         const std::string& node, const std::string& target) {
+  const CopyReports& copies = report.data.value().volumes;
+  const auto copy = std::ranges::find(copies, volume, &VolumeReport::name);
+  std::optional<JobName> same;
+  if (copy == copies.end() || (node.empty() && std::ranges::count(copies, volume, &VolumeReport::name) > 1))
+    return same;
+  std::vector<PendingRequest> requests = report.requests;
+  std::ranges::move(TRY(unreported_requests(apps, report, copy->app)), std::back_inserter(requests));
+  for (const PendingRequest& each : requests) {
+    if (each.kind != to_string(DataJobKind::kMove) || each.subject != volume) continue;
+    same.reset();
+    if (!each.is_stopping && each.target == target && (node.empty() || each.node == node))
+      same = JobName{each.app, each.id};
+  }
+  return same;
+}
+
 }  // namespace
+
+std::string whole_volume_name(const std::string& app, const std::string& given, const std::set<std::string>& names) {
+  if (names.contains(given)) return given;
+  const std::string key = given.starts_with(app + ":") ? given.substr(app.size() + 1) : given;
+  if (names.contains(app + "_" + key)) return app + "_" + key;
+  return names.contains(key) ? key : given;
+}
 
 std::vector<VolumeReport> all_volumes(const AppsReport& report) {
   const DataReport data = report.data.value_or(DataReport());
@@ -85,12 +130,13 @@ std::vector<VolumeReport> all_volumes(const AppsReport& report) {
   return volumes;
 }
 
-Result<JobName> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent) {
+Result<JobName> request_deletion(Apps& apps, const std::string& name, const std::string& node, Consent consent) {
   const AppsReport report = TRY(data_report(apps, false));
   if (!node.empty() && !report.features.contains(feature::kVolumeCopies)) return agent_too_old("-node");
   CopyReports all = all_volumes(report);
   std::ranges::copy_if(report.data.value().leftovers, std::back_inserter(all),
                        [&](const VolumeReport& each) { return each.state == CopyState::kObsolete && !node.empty(); });
+  const std::string volume = name_among(all, name);
   CopyReports copies = TRY(selected_copies(all, volume, node));
   const bool is_lost = std::ranges::any_of(copies, &VolumeReport::is_lost);
   // Docker remembers tasks on nodes whose volumes are empty or gone.
@@ -126,10 +172,14 @@ Result<JobName> request_deletion(Apps& apps, const std::string& volume, const st
   return JobName{request.app, std::move(id)};
 }
 
-Result<JobName> request_move(Apps& apps, const std::string& volume, const std::string& node,
-                             const std::string& target) {
+Result<JobName> request_move(Apps& apps, const std::string& name, const std::string& node, const std::string& target) {
   const AppsReport report = TRY(data_report(apps, true));
   if (!report.features.contains(feature::kVolumeCopies)) return agent_too_old("moving a single volume");
+  const std::string volume = name_among(report.data.value().volumes, name);
+  if (std::optional<JobName> same = TRY(same_move(apps, report, volume, node, target))) {
+    apps.reporter.say(fmt::format("{} is already being moved to {}.", volume, target));
+    return std::move(*same);
+  }
   const CopyReports copies = TRY(selected_copies(report.data.value().volumes, volume, node));
   if (copies.size() > 1 && node.empty()) return needs_node(copies);
   const VolumeReport& copy = copies.front();
@@ -148,13 +198,16 @@ Result<JobName> request_move(Apps& apps, const std::string& volume, const std::s
   return JobName{copy.app, std::move(id)};
 }
 
-Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& volumes) {
+Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names) {
   const AppsReport all = TRY(data_report(apps, false));
   const AppReport report = TRY(apps.report_of(all, app));
   if (!all.features.contains(feature::kVolumeCopies)) return agent_too_old("creating a volume");
+  std::set<std::string> known = report.awaited_volumes, volumes;
+  known.insert(report.missing_volumes.begin(), report.missing_volumes.end());
+  for (const std::string& name : names) volumes.insert(whole_volume_name(app, name, known));
   const bool was_refused = std::ranges::includes(report.missing_volumes, volumes);
   for (const std::string& volume : volumes) {
-    if (was_refused || report.awaited_volumes.contains(volume) || report.missing_volumes.contains(volume)) continue;
+    if (known.contains(volume)) continue;
     return refuse(fmt::format("{} does not wait for a volume {}", app, volume),
                   fmt::format("A deploy creates new volumes by itself. Run \"terrace apps status {}\".", app));
   }

@@ -14,11 +14,15 @@ namespace terrace::cluster {
 // Returns all volumes and writable bind mounts, also those that belong to no service of an application any more.
 std::vector<VolumeReport> all_volumes(const AppsReport& report);
 
-// `node` selects one copy of the volume, and may be empty.
-Result<JobName> request_deletion(Apps& apps, const std::string& volume, const std::string& node, Consent consent);
-Result<JobName> request_move(Apps& apps, const std::string& volume, const std::string& node, const std::string& target);
+// Returns the one of `names` that an operator means: "shop_data" for itself, for "shop:data", and for "data". Returns
+// `given` if there is none.
+std::string whole_volume_name(const std::string& app, const std::string& given, const std::set<std::string>& names);
+
+// `node` selects one copy of the volume, and may be empty. If the same move waits or runs, returns that job.
+Result<JobName> request_deletion(Apps& apps, const std::string& name, const std::string& node, Consent consent);
+Result<JobName> request_move(Apps& apps, const std::string& name, const std::string& node, const std::string& target);
 
 // Lets the application start with empty volumes. Repeats the rollout that was refused for them, if there was one.
-Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& volumes);
+Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names);
 
 }  // namespace terrace::cluster

@@ -85,9 +85,9 @@ class Bucket(Case):
         version = {"files": {"compose.yaml": base64.b64encode(json.dumps(compose).encode()).decode()}}
         s3.put_object(Bucket=records, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
 
-        def request() -> str:
+        def request(*options: str) -> str:
             s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
-            said = self.terrace("apps", "restore", "-auto-approve", "-detach", "-json", "shop")
+            said = self.terrace("apps", "restore", "-auto-approve", "-detach", "-json", "shop", *options)
             return re.findall(r'"id": "(\w+)"', said)[0]
 
         s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
@@ -105,6 +105,17 @@ class Bucket(Case):
         self.assertEqual(request(), job["id"])
         job["state"] = "succeeded"
         self.assertNotIn(request(), ids)
+
+        job |= {"state": "active", "only": ["shop_data"], "replaced": True}
+        report["features"] = ["volume_copies"]
+        for name in "shop_data", "shop:data", "data":
+            self.assertEqual(request(f"-volume={name}"), job["id"])
+        # A load counts as replaced data, but can be cancelled until it commits.
+        for final in {}, {"final": "It has committed."}:
+            report["requests"] = [{"app": "shop", "id": job["id"], "type": "job", "kind": "restore"} | final]
+            s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+            said = self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", expect=1)
+            self.assertEqual(f"terrace apps cancel shop {job['id']}" in said, not final, said)
 
     def test_the_emulator_stores_an_encrypted_object_that_begins_like_xml(self) -> None:
         self.begin()

@@ -95,6 +95,34 @@ class Cancel(apps_test.AppsCase):
         self.assertRegex(container["Image"], "^web:2")
         self.assertEqual((container["Command"], container.get("Args")), (["sh", "-c", "echo a"], None))
 
+    def test_a_deploy_goes_on_with_the_requests_that_join_it(self) -> None:
+        def wanted() -> Any:
+            return json.loads(self.account.object("etcd/apps/wanted/shop.json"))
+
+        for version, is_cancelled in (3, False), (4, True):
+            with self.without_leader():
+                before, folder = wanted()["request"], self.app("shop", SHOP % version)
+                deploy = self.enterContext(self.cluster.terrace.start("apps", "deploy", folder))
+                self.addCleanup(deploy.kill)
+                until("it is stored", lambda before=before: wanted()["request"] != before, 30)
+                first = wanted()["request"][:8]
+                self.assertIn(first, self.apps("scale", "-detach", "shop", f"web={version}"))
+                last = self.as_json("restart", "-detach", "shop")["request"][:8]
+                self.assertIn(f"terrace apps cancel shop {last}", self.fails(1, "cancel", "shop", first))
+                if is_cancelled:
+                    self.apps("cancel", "-detach", "shop", last)
+            said = deploy.communicate(timeout=60)[0]
+            self.assertEqual((deploy.returncode, "cancelled" in said), (is_cancelled, is_cancelled), said)
+            (web,) = self.state("shop")["services"]
+            self.assertEqual((web["image"].partition("@")[0], web["running"]), ("web:3", 3))
+        self.apps("scale", "shop", "web=file")
+
+    def test_a_scale_does_not_take_the_place_of_a_removal(self) -> None:
+        with self.without_leader():
+            removal = self.as_json("remove", "-auto-approve", "-detach", "shop")["request"]
+            self.fails(1, "scale", "-detach", "shop", "web=2")
+            self.assertEqual(json.loads(self.account.object("etcd/apps/wanted/shop.json"))["request"], removal)
+
     def test_what_has_ended_or_is_unknown_is_refused(self) -> None:
         run = self.as_json("run", "shop", "web")["id"]
         deploy = self.state("shop")["request"][:8]

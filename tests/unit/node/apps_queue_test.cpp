@@ -118,7 +118,7 @@ TEST(AppsQueue, ARestoreWaitsUntilTheTaskOfACancelledRunHasEnded) {
   SwarmTask& task = world.docker.tasks.emplace_back();
   task.service_id = "s";
   task.error = "no suitable node";
-  EXPECT_THAT(world.queue().requests.at(0).doing, testing::HasSubstr(task.error));
+  EXPECT_EQ(world.queue().requests.at(0).obstacle, task.error);
   task.node_id = "n";
   task.state = TaskState::kRunning;
 
@@ -149,6 +149,51 @@ TEST(AppsQueue, ARemovalWaitsUntilTheTaskOfARunHasEnded) {
     app.has_live_runs = is_live;
     EXPECT_EQ(next_step(app).move, is_live ? AppMove::kWriteRecord : AppMove::kDeleteRecord);
   }
+}
+
+TEST(AppsQueue, EachStepOnANodeNamesItWhileItTakesNoTasks) {
+  for (int kind = DataStep::kPull; kind < DataStep::kOther; ++kind) {
+    QueueWorld world;
+    world.send("backup");
+    world.book.jobs.push_back({.id = "backup",
+                               .request = world.jobs["backup"],
+                               .steps = {{static_cast<DataStep::Kind>(kind), "i-1"}},
+                               .is_cancelling = kind % 2 == 0});
+    const auto obstacle = [&] {
+      return from_text<PendingRequest>(to_text(world.queue().requests.at(0))).value().obstacle;
+    };
+    EXPECT_EQ(obstacle(), "the node i-1 is not in the swarm");
+    world.docker.nodes.push_back({.id = "old", .instance = "i-1", .state = SwarmNode::State::kDown});
+    EXPECT_EQ(obstacle(), "the node i-1 is down");
+    world.docker.nodes.push_back({.id = "new", .instance = "i-1", .state = SwarmNode::State::kReady});
+    EXPECT_EQ(obstacle(), "");
+    world.docker.nodes.back().availability = SwarmNode::Availability::kDrain;
+    EXPECT_EQ(obstacle(), "the node i-1 is drained");
+  }
+}
+
+TEST(AppsQueue, ARunNamesTheNodeThatItNeeds) {
+  QueueWorld world;
+  world.send("run");
+  world.runs = next_run_step({}, run_view(world.requested_runs), {}).book;
+  Service& service = world.docker.services.emplace_back(
+      parse_service({{"ID", "s"}, {"Spec", {{"Name", "shop_run_run"}, {"Labels", {{kRunLabel, "run"}}}}}}));
+  SwarmTask& task = world.docker.tasks.emplace_back();
+  task.service_id = "s";
+  task.error = "no suitable node";
+  world.docker.nodes.push_back({.id = "own", .instance = "i-1", .state = SwarmNode::State::kDown});
+  world.docker.nodes.push_back({.id = "other", .instance = "i-2", .state = SwarmNode::State::kDown});
+  EXPECT_EQ(world.queue().requests.at(0).obstacle, task.error) << "a ready node would do";
+  service.task.constraints = {"node.id==own"};
+  EXPECT_EQ(world.queue().requests.at(0).obstacle, "the node i-1 is down");
+}
+
+TEST(AppsQueue, AFirstDeployHasNoRollback) {
+  QueueWorld world;
+  world.records["shop"].phase = AppPhase::kDeploying;
+  EXPECT_THAT(world.queue().requests.at(0).why_final, testing::HasSubstr("terrace apps remove shop"));
+  world.records["shop"].good.version = "v1";
+  EXPECT_THAT(world.queue().requests.at(0).why_final, testing::HasSubstr("terrace apps rollback shop"));
 }
 
 TEST(AppsQueue, AnAcceptedRunIsNeverDropped) {

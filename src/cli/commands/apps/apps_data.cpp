@@ -148,7 +148,8 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps volumes delete [options] VOLUME",
       "Deletes the files of a volume that no service uses. For a volume that was lost with its node, lets its "
-      "tasks start with an empty one. Backups stay, and so does the folder that a volume with \"o: bind\" names.");
+      "tasks start with an empty one. Backups stay, and so does the folder that a volume with \"o: bind\" names. "
+      "VOLUME is a name such as shop_uploads or shop:uploads.");
   AppsCommand command(context, flags);
   flags.list("node", &nodes, "INSTANCE",
              "Delete only this node's copy. If the volume is split, its services then get the other copy.");
@@ -187,7 +188,8 @@ int move_volume_command(Context& context, const Arguments& arguments) {
   std::vector<std::string> nodes;
   Flags flags("apps volumes move [options] VOLUME INSTANCE",
               "Moves a volume to another node, with its services and their other volumes. The services stop while the "
-              "last changes are copied. It needs backups.");
+              "last changes are copied. It needs backups. VOLUME is a name such as shop_uploads or shop:uploads. "
+              "After an interruption, run the same command again.");
   AppsCommand command(context, flags);
   flags.list("node", &nodes, "INSTANCE", "Move this node's copy, if the volume has several.");
   command.add_wait_flags(kDataJobTimeout);

@@ -166,8 +166,8 @@ Task<Status<>> Inbox::delete_handled() {
 void Inbox::add_to(AppsReport& report, const std::map<std::string, std::string>& obstacles) const {
   report.requests = queue().requests;
   for (PendingRequest& request : report.requests) {
-    if (request.type != PendingRequest::kChange || !obstacles.contains(request.app)) continue;
-    if (!obstacles.at(request.app).empty()) request.doing = "Waiting: " + obstacles.at(request.app);
+    if (request.type == PendingRequest::kChange && obstacles.contains(request.app))
+      request.obstacle = obstacles.at(request.app);
   }
 }
 

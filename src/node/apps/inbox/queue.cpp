@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "base/text.h"
+#include "docker/placement.h"
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/runs/unfinished_runs.h"
@@ -35,6 +37,37 @@ bool has_ordered_work(const QueueEntry& entry) {
 
 bool share_an_app(const DataRequest& one, const DataRequest& other) {
   return concerns(one, other.app) || (other.source && concerns(one, other.source->app));
+}
+
+// Returns "the node i-1 is down" for each node that `fits`, unless one of them takes tasks.
+template <typename Fits>
+std::string missing_nodes(const DockerView& docker, const Fits& fits) {
+  std::map<std::string, std::string> states;  // a node that has joined again is listed twice for a while
+  for (const SwarmNode& node : docker.nodes) {
+    if (!fits(node)) continue;
+    if (node.is_schedulable()) return "";
+    states[node.display_name()] = !node.is_up() ? "down" : node.is_drained() ? "drained" : "paused";
+  }
+  std::vector<std::string> clauses;
+  clauses.reserve(states.size());
+  for (const auto& [name, state] : states) clauses.push_back(fmt::format("the node {} is {}", name, state));
+  return joined(clauses);
+}
+
+std::string job_obstacle(const DockerView& docker, const DataJob& job) {
+  const DataStep& step = job.step();
+  if (step.instance.empty() || (!step.is_run() && step.kind != DataStep::kStart)) return "";
+  if (std::ranges::count(docker.nodes, step.instance, &SwarmNode::instance) == 0)
+    return fmt::format("the node {} is not in the swarm", step.instance);
+  return missing_nodes(docker, [&](const SwarmNode& node) { return node.instance == step.instance; });
+}
+
+// Docker's `error` only counts the nodes.
+std::string run_obstacle(const DockerView& docker, const Run& run, const std::string& error) {
+  const auto service = std::ranges::find(docker.services, run.name(), &Service::full_name);
+  if (error.empty() || service == docker.services.end()) return error;
+  const std::string nodes = missing_nodes(docker, [&](const SwarmNode& node) { return allows(*service, node); });
+  return nodes.empty() ? error : nodes;
 }
 
 class QueueBuilder {
@@ -95,6 +128,7 @@ class QueueBuilder {
       request.doing = progress_text(job);
       request.is_stopping = !job.cancelled_by.empty();
       request.why_final = why_final(job);
+      request.obstacle = job_obstacle(view_.docker, job);
       entries_.push_back({std::move(request), true, &job.request, &job});
     }
     for (const auto& [id, request] : view_.requested_jobs) {
@@ -111,8 +145,8 @@ class QueueBuilder {
       request.doing = request.is_stopping                ? "Stopping its task, within its stop_grace_period"
                       : run->state == RunState::kRunning ? "Running on " + run->instance
                                                          : "Starting its task";
-      if (const std::string& error = tasks[run->name()].error; run->state == RunState::kPending && !error.empty())
-        request.doing = "Waiting: " + error;
+      if (run->state == RunState::kPending)
+        request.obstacle = run_obstacle(view_.docker, *run, tasks[run->name()].error);
       entries_.push_back({std::move(request), true});
     }
     for (const Run& run : view_.requested_runs) {
@@ -133,8 +167,10 @@ class QueueBuilder {
       request.doing = desired.is_removed                ? "Removing the services"
                       : phase == AppPhase::kRollingBack ? "Rolling back"
                                                         : "Deploying";
-      request.why_final = fmt::format(
-          "It has begun to change the services. A new deploy, or \"terrace apps rollback {}\", takes its place.", app);
+      const bool is_first = record->second.good.version.empty() && !desired.is_removed;
+      request.why_final =
+          fmt::format("It has begun to change the services. A new deploy, or \"terrace apps {} {}\", takes its place.",
+                      is_first ? "remove" : "rollback", app);
     } else if (request.kind == "secret") {
       request.why_final = "The secret has its new value already. To undo that, set it again.";
     } else if (is_deployed_by_a_job(app) || desired.request == desired.job) {
