@@ -4,6 +4,8 @@
 
 #include <array>
 #include <csignal>
+#include <map>
+#include <optional>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -23,6 +25,8 @@ namespace terrace::cluster {
 namespace {
 
 constexpr Duration kTurnInterval = std::chrono::milliseconds(20);
+constexpr Duration kTimeToEnd = std::chrono::seconds(2);     // by itself, after an error that it can't overcome
+constexpr Duration kTimeToUnlock = std::chrono::seconds(5);  // after SIGINT
 
 // Lets the loop draw the progress, and answer restic's request for credentials.
 Task<void> turn_loop(Loop& loop) {
@@ -42,8 +46,21 @@ class ResticOutput {
   std::string summary;
   std::vector<std::string> errors;  // the first few, and the last
   std::vector<std::string> news;    // those that are to be shown at once, because restic may retry for minutes
+  bool has_failed = false;          // for good, even if it goes on
 
  private:
+  // restic prints only the message of S3's 403, and most of them it retries for 15 minutes.
+  bool is_final(const std::string& error) {
+    constexpr int kMaxRefusals = 3;  // of one part; the credentials may be renewed in between
+    static const RE2 kGivenUp(R"(^(Fatal: |Save\(<(data|index|snapshot)/\w+>\) failed: ))");
+    static const RE2 kRefused(
+        R"(^(\w+\(<\S+>).* retrying after .*(Access Denied|is not authorized to perform|does not exist in our records|)"
+        "signature we calculated does not match|request time and the current time is too large|has been disabled)");
+    std::string part;
+    return RE2::PartialMatch(error, kGivenUp) ||
+           (RE2::PartialMatch(error, kRefused, &part) && ++refusals_[part] >= kMaxRefusals);
+  }
+
   void take_line(const std::string& line) {
     constexpr size_t kKeptErrors = 4, kShownErrors = 20;
     // Older versions print these as text, despite --json.
@@ -61,6 +78,7 @@ class ResticOutput {
       std::string text =
           type.empty() ? line : text_at(message, "message") + text_at(object_at(message, "error"), "message");
       if (text.empty()) text = line;
+      has_failed = has_failed || is_final(text);
       if (errors.size() == kKeptErrors) errors.pop_back();
       errors.push_back(one_line(to_utf8(text)));
       if (++count_ <= kShownErrors) news.push_back(errors.back());
@@ -69,6 +87,32 @@ class ResticOutput {
 
   std::string partial_;
   size_t count_ = 0;  // of the errors
+  std::map<std::string, int> refusals_;
+};
+
+// Ends restic: with SIGINT, so that it removes its lock, and then with SIGKILL.
+class ResticStopper {
+ public:
+  explicit ResticStopper(Subprocess& child) : child_(child) {}
+
+  void stop_at(Duration time) { due_ = std::min(due_, time); }
+  bool has_signalled() const { return signalled_.has_value(); }
+
+  // Sends the signal that is due. Returns whether restic is killed.
+  bool advance(Duration now) {
+    if (!signalled_ && now >= due_) {
+      child_.signal(SIGINT);
+      signalled_ = now;
+    }
+    if (!signalled_ || now - *signalled_ < kTimeToUnlock) return false;
+    child_.signal(SIGKILL);
+    return true;
+  }
+
+ private:
+  Subprocess& child_;
+  Duration due_ = Duration::max();
+  std::optional<Duration> signalled_;
 };
 
 // Writes what the pipe takes, and closes it at the end of the source, or if restic has.
@@ -84,6 +128,11 @@ Status<> feed_pipe(Descriptor& pipe, std::string& pending, const Restic::Source&
 }
 
 }  // namespace
+
+Failure<Error> transfer_interrupted() {
+  return fail_with(Error::kInterrupted, "Interrupted",
+                   "The application's data is as it was. To start over, run the same command again.");
+}
 
 Status<> require_restic(const Host& host, const Apps& apps) {
   // The table of S3's endpoints in Debian 12's restic 0.14 lacks these, and that in 0.18 has them.
@@ -145,20 +194,24 @@ Result<std::string> Restic::run(const std::string& action, const std::vector<std
   std::string pending;
   std::array<char, 4096> buffer{};
   Duration last_turn{0};
-  while (true) {
+  ResticStopper stopper(*child);
+  while (!stopper.advance(apps_.cluster.now())) {
     std::array<pollfd, 2> ends = {{{output->reader.get(), POLLIN, 0}, {fed.ok() ? feed.get() : -1, POLLOUT, 0}}};
     ::poll(ends.data(), ends.size(), 20);
     if (ends[1].revents != 0) {
       fed = feed_pipe(feed, pending, source);
-      if (!fed.ok()) child->signal(SIGINT);
+      if (!fed.ok()) stopper.stop_at(apps_.cluster.now());
+      stopper.advance(apps_.cluster.now());  // before restic sees an end of its input
       if (!fed.ok()) feed.close();
     }
     const ssize_t got = ends[0].revents == 0 ? -1 : ::read(ends[0].fd, buffer.data(), buffer.size());
     if (got == 0) break;
     if (got > 0) said.take({buffer.data(), static_cast<size_t>(got)});
+    if (said.has_failed) stopper.stop_at(apps_.cluster.now() + kTimeToEnd);
+    if (!apps_.reporter.check_interrupt().ok()) stopper.stop_at(apps_.cluster.now());
     if (apps_.cluster.now() - last_turn < kTurnInterval) continue;
     for (const std::string& error : std::exchange(said.news, {})) {
-      if (fed.ok()) apps_.reporter.caution("restic: " + error);  // or else it only tells of the signal above
+      if (!stopper.has_signalled()) apps_.reporter.caution("restic: " + error);  // or else it only tells of the signal
     }
     apps_.reporter.progress(action + said.progress);
     apps_.cluster.loop.run(turn_loop(apps_.cluster.loop));
@@ -166,6 +219,8 @@ Result<std::string> Restic::run(const std::string& action, const std::vector<std
   }
   const ExitStatus status = child->wait();
   apps_.reporter.progress("");
+  apps_.cluster.loop.run(turn_loop(apps_.cluster.loop));  // a terminal's Ctrl-C may have reached restic first
+  if (!apps_.reporter.check_interrupt().ok()) return transfer_interrupted();
   TRY(fed);
   if (status.success()) return said.summary;
   return fail_with(

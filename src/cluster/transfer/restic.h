@@ -14,6 +14,9 @@ namespace terrace::cluster {
 // `apps` has read its settings.
 Status<> require_restic(const Host& host, const Apps& apps);
 
+// Returns the error after Ctrl-C.
+Failure<Error> transfer_interrupted();
+
 class Restic {
  public:
   // Returns the next bytes of a stream, and none at its end.

@@ -14,6 +14,7 @@
 #include "cluster/apps/backups.h"
 #include "cluster/apps/folder.h"
 #include "cluster/apps/own_images.h"
+#include "cluster/apps/volumes.h"
 #include "cluster/data_requests.h"
 #include "cluster/transfer/dump_file.h"
 #include "cluster/transfer/restic.h"
@@ -32,7 +33,7 @@ Result<VolumeReport> find_copy(const DataReport& data, const std::string& app, c
   for (const VolumeReport& each : data.volumes) {
     if (each.app == app && each.is_supported && !each.is_found) names.insert(each.name);
   }
-  const std::string name = names.contains(app + "_" + volume) ? app + "_" + volume : volume;
+  const std::string name = whole_volume_name(app, app + ":" + volume, names);
   if (!names.contains(name))
     return refuse(fmt::format("{} has no local volume {}", app, volume),
                   names.empty() ? "It has none. First deploy a version that mounts it."
@@ -106,6 +107,7 @@ class Import {
     TRY(approve());
     DataRequest request = TRY(upload(identity));
     TRY(require_no_session_lock(host_, apps_.cluster));  // an upload can take long
+    if (!apps_.reporter.check_interrupt().ok()) return transfer_interrupted();
     return request_data_job(apps_.cluster, apps_.reporter, std::move(request),
                             restore_job_id(apps_.cluster, data, identity));
   }

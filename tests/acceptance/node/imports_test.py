@@ -13,8 +13,10 @@ import pathlib
 import random
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
+import threading
 import unittest
 from collections.abc import Callable
 from unittest import mock
@@ -44,6 +46,13 @@ CONTENTS = """SELECT md5(body::text), lo_get(files.id), md5(prosrc), last_value,
 CREDENTIALS = """#!/bin/sh
 end=$(date -u -d '3 seconds' +%FT%TZ)
 printf '{"Version": 1, "AccessKeyId": "AKIA%s", "SecretAccessKey": "s", "Expiration": "%s"}' $$ "$end"
+"""
+# Prints what restic 0.18.1 prints for a denied part, and then neither ends nor obeys SIGINT.
+STUCK_RESTIC = f"""#!/bin/sh
+case "$*" in *" backup "*) ;; *) exec {RESTIC} "$@" ;; esac
+trap '' INT
+echo 'Save(<data/8fb739455c>) failed: client.PutObject: Access Denied' >&2
+exec sleep 600
 """
 
 
@@ -207,7 +216,7 @@ class Imports(PostgresCase, reports.Reports):
         self.assertEqual(self.load(folder), "connect")
 
     def test_an_upload_outlasts_its_credentials_and_shows_its_errors(self) -> None:
-        proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        proxy = self.proxy()
         (program := self.folder / "credentials").write_text(CREDENTIALS)
         (config := self.folder / "config").write_text(f"[default]\ncredential_process = sh {program}\n")
         keys: list[str] = []
@@ -221,14 +230,65 @@ class Imports(PostgresCase, reports.Reports):
             return (400, error) if keys[-1] == keys[0] else None
 
         proxy.before = refuse
-        (uploads := self.folder / "uploads").mkdir()
-        (uploads / "photo").write_bytes(os.urandom(9999))
         environment = {name: value for name, value in self.terrace.environment.items() if "ACCESS_KEY" not in name}
-        environment |= {"AWS_ENDPOINT_URL": proxy.endpoint, "AWS_CONFIG_FILE": str(config)}
+        environment |= {"AWS_CONFIG_FILE": str(config)}
         with mock.patch.object(self.terrace, "environment", environment):
-            self.request("copy", uploads, "shop:uploads")
+            self.request("copy", self.uploads(), "shop:uploads")
         self.assertNotEqual(keys[-1], keys[0])
         self.assertIn("BadDigest", self.said)
+
+    def uploads(self) -> pathlib.Path:
+        (uploads := self.folder / "uploads").mkdir()
+        (uploads / "photo").write_bytes(os.urandom(9999))
+        return uploads
+
+    def proxy(self) -> world.Proxy:
+        proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        self.enterContext(mock.patch.dict(self.terrace.environment, AWS_ENDPOINT_URL=proxy.endpoint))
+        return proxy
+
+    def test_an_upload_that_s3_refuses_ends(self) -> None:
+        """restic retries this one for 15 minutes."""
+        message = "The AWS Access Key Id you provided does not exist in our records."
+        refusal = 403, f"<Error><Code>InvalidAccessKeyId</Code><Message>{message}</Message></Error>".encode()
+        self.proxy().before = lambda _, asked: refusal if asked.method == "PUT" and "/data/" in asked.path else None
+        self.request("copy", self.uploads(), "shop:uploads", expect=1)
+        self.assertIn(message, self.said.partition("Error:")[2])
+
+    def test_a_restic_that_hangs_after_its_error_is_ended(self) -> None:
+        (self.folder / "restic").write_text(STUCK_RESTIC)
+        (self.folder / "restic").chmod(0o755)
+        with mock.patch.dict(self.terrace.environment, PATH=f"{self.folder}:{self.terrace.environment['PATH']}"):
+            self.request("copy", self.uploads(), "shop:uploads", expect=1)
+        self.assertIn("Access Denied", self.said.partition("Error:")[2])
+
+    def test_ctrl_c_says_what_is_left(self) -> None:
+        uploads, proxy, target = self.uploads(), self.proxy(), self.folder / "out"
+        self.request("copy", uploads, "shop:shop_uploads")
+        (uploads / "new").write_text("new")
+        for words, path, kill in (
+            ((uploads, "shop:uploads"), "/data/", os.kill),
+            ((uploads, "shop:uploads"), "/data/", os.killpg),  # as a terminal does
+            (("shop:uploads", target), "/apps/jobs/", os.killpg),
+        ):
+            self.assertNotIn("Contents", self.s3.list_objects_v2(Bucket=reports.BUCKET, Prefix="etcd/apps/jobs/"))
+            reached, ended = threading.Event(), threading.Event()
+
+            def hold(_: int, asked: Request, path: str = path, events: tuple = (reached, ended)) -> None:
+                if asked.method == "PUT" and path in asked.path:
+                    events[0].set()
+                    events[1].wait(60 if path == "/data/" else 0)
+
+            proxy.before = hold
+            with self.terrace.start("apps", "copy", "-auto-approve", *words, start_new_session=True) as command:
+                self.assertTrue(reached.wait(60))
+                kill(command.pid, signal.SIGINT)
+                said = command.communicate(timeout=60)[0]
+            ended.set()
+            self.assertEqual((command.returncode, "Interrupted." in said), (1, True), said)
+        self.assertFalse(target.exists())
+        for each in self.s3.list_objects_v2(Bucket=reports.BUCKET, Prefix="etcd/apps/jobs/")["Contents"]:
+            self.s3.delete_object(Bucket=reports.BUCKET, Key=each["Key"])
 
     def test_row_security_is_settled_before_the_application_stops(self) -> None:
         self.fill_source()

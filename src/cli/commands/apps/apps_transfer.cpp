@@ -25,7 +25,10 @@ Status<> conclude_import(Apps& apps, const DataJobReport& job, const std::string
 int run_import(Context& context, const AppsCommand& command, const cluster::ImportOptions& options) {
   return run_query(context, command.json, [&](cluster::Directory& directory) -> Result<int> {
     Apps apps = TRY(Apps::open(directory, command.cluster_name, true));
-    const Result<std::string> id = cluster::request_import(directory, apps, options);
+    const Result<std::string> id = [&] {
+      const Signals signals(context);
+      return cluster::request_import(directory, apps, options);
+    }();
     if (!id.ok()) return request_exit_code(context, Failure{id.error()});
     return command.await_job(apps, {options.app, *id},
                              [&](const DataJobReport& job) { return conclude_import(apps, job, options.path); });
@@ -37,11 +40,14 @@ int run_export(Context& context, const AppsCommand& command, const cluster::Impo
     Apps apps = TRY(Apps::open(directory, command.cluster_name, true));
     const cluster::Export wanted =
         TRY(cluster::prepare_export(directory, apps, options.app, options.volume, options.node, options.path));
+    const Signals signals(context);
     apps.reporter.say("Backing up " + options.app);
     const std::string id = TRY(cluster::request_backup(apps, options.app, DataJobKind::kBackup));
     const Result<DataJobReport> job = cluster::await_data_job(apps, {options.app, id}, command.timeout, {});
     if (!job.ok())
-      return fail_with(Error::kOther, job.error().message, "Nothing was copied. Run the same command again.");
+      return fail_with(job.error().code == Error::kInterrupted ? Error::kInterrupted : Error::kOther,
+                       job.error().message,
+                       "Nothing was copied, and the backup continues in the cluster. Run the same command again.");
     TRY(cluster::finish_export(directory, apps, wanted, *job));
     apps.reporter.event(
         {{"volume", wanted.volume.name}, {"folder", wanted.folder}, {"backup", job->backup}},
