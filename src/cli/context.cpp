@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "cli/block_header.h"
 #include "cli/error_causes.h"
 #include "cli/shown_diagnostics.h"
@@ -51,6 +52,20 @@ void Context::show_once(const Diagnostics& diagnostics, const std::string& direc
     if (shown_once.insert(cause_of(each)).second) shown.add(each);
   }
   show(shown, directory);
+}
+
+void Context::warn(const std::string& text) const {
+  const std::string label = "Warning:";
+  std::vector<std::string> lines = split(label + " " + visible(text), '\n');
+  if (lines.back().empty()) lines.pop_back();
+  for (std::string& line : lines) line = wrap_words(line, line.starts_with(' ') ? 0 : terminal.width() - 1);
+  terminal.print_error(style("[yellow]" + label + "[reset]") + joined(lines, "\n").substr(label.size()) + "\n");
+}
+
+std::string Context::list_item(const std::string& text) const {
+  std::vector<std::string> lines = split(visible(text), '\n');
+  lines.front() = joined(split(wrap_words(lines.front(), terminal.width() - 2), '\n'), "\n  ");
+  return "- " + joined(lines, "\n  ") + "\n";
 }
 
 std::string value_prompt(const Context& context) {
@@ -101,7 +116,7 @@ std::optional<int> Context::parse(Flags& flags, const Arguments& arguments, Argu
     terminal.print(flags.help());
     return 0;
   }
-  for (const std::string& warning : flags.warnings()) terminal.print_error(fmt::format("Warning: {}\n", warning));
+  for (const std::string& warning : flags.warnings()) warn(warning);
   *rest = std::move(*parsed);
   return std::nullopt;
 }

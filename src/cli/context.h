@@ -70,6 +70,10 @@ struct Context {
   void show(const Diagnostics& diagnostics, const std::string& directory = {}) const;
   // The same for what many stacks may say: what one had already is left out.
   void show_once(const Diagnostics& diagnostics, const std::string& directory = {});
+  // Prints "Warning: " and sentences on standard error, wrapped as the detail of an error is.
+  void warn(const std::string& text) const;
+  // Returns "- " and the wrapped text. Its further lines are only indented.
+  std::string list_item(const std::string& text) const;
   // One error without a place in a file; gives exit code 1.
   int fail(std::string summary, std::string detail) const;
   // Prints the error of an operation. Returns exit code 1.

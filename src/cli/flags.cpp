@@ -234,6 +234,11 @@ Result<Arguments, std::string> Flags::parse(const Arguments& arguments) {
       std::string hint = habit == std::end(kDockerFlags) ? "" : fmt::format(". Did you mean -{}?", habit->second);
       if (hint.empty() && !names.empty() && usage_.find("COMMAND") != std::string::npos)
         hint = ". If it is an option of the command to run, write -- before that command.";
+      if (hint.empty() && name == "profile")
+        hint = std::ranges::count(flags_, "env-file", &Flag::name) > 0
+                   ? ". To select profiles of the Compose file, set COMPOSE_PROFILES in .env, or add -set "
+                     "COMPOSE_PROFILES=NAME."
+                   : ". To select a profile of AWS, set AWS_PROFILE.";
       return unknown("flag provided but not defined: -" + name + hint);
     }
     if (flag->is_boolean) {

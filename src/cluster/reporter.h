@@ -32,7 +32,7 @@ class Reporter {
   // Says what the operation is waiting for. An empty text ends that.
   virtual void progress(const std::string& text) = 0;
   // Sentences that are no part of the result. They go to standard error.
-  enum class Remark : uint8_t { kNote, kNoteOnce, kCaution };
+  enum class Remark : uint8_t { kNote, kNoteOnce, kCaution, kItem };  // kItem is one of a list
   virtual void remark(const std::string& text, Remark kind) = 0;
   // `directory` is the configuration's. kOnce leaves out the causes that the command has reported. So does kAside,
   // which keeps warnings off standard output.

@@ -87,7 +87,8 @@ class KeepingData(DataCase):
 
     def a_database_stays_with_its_volume_until_its_node_is_terminated(self) -> None:
         database = DATABASE | {"volumes": ["data:/data"]}
-        self.assertIn("is lost with its node", self.deploy("shop", {"db": database}, volumes={"data": {}}))
+        said = self.deploy("shop", {"db": database}, volumes={"data": {}})
+        self.assertIn("is lost with its node", " ".join(said.split()))
         first = self.containers("shop_db")
         (home,) = first
         instance = self.swarm.nodes("worker")[home]["id"]
@@ -110,7 +111,8 @@ class KeepingData(DataCase):
         until("it runs elsewhere", lambda: set(self.containers("shop_postgres")) - {home}, 240)
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n")
         until("status says so", lambda: "app_volume_empty" in self.terrace("status", "-json", expect=None), 60)
-        self.assertIn("without the data that it had", self.terrace("apps", "scale", "shop", "postgres=1"))
+        said = self.terrace("apps", "scale", "shop", "postgres=1")
+        self.assertIn("without the data that it had", " ".join(said.split()))
         self.assertNotIn("app_volume_empty", self.terrace("status", "-json", expect=None))
 
     def a_new_swarm_gets_its_volumes_and_its_shared_network_again(self) -> None:

@@ -70,7 +70,8 @@ class KeepingVersions(DataCase):
                 {"type": "bind", "source": "/dev", "target": "/devices", "bind": {"recursive": "disabled"}},
             ],
         }
-        self.assertNotIn("does not support", self.deploy("settings", services, volumes={"data": {}}))
+        said = self.deploy("settings", services, volumes={"data": {}})
+        self.assertNotIn("does not support", " ".join(said.split()))
         status = self.read("settings_web", "/proc/1/status")
         for line in r"NoNewPrivs:\s+1", r"Seccomp:\s+0", r"Groups:.*\b4711\b":
             self.assertRegex(status, line)

@@ -417,8 +417,10 @@ int run(Context& context, Arguments arguments) {
     } else if (is_help(flag)) {
       break;
     } else {
+      const bool is_profile = flag == "-profile" || flag.starts_with("-profile=");
       context.terminal.print_error(fmt::format(
-          "Unknown global option {}.\n\nTo see all global options, run:\n  terrace -help\n", without_value(flag)));
+          "Unknown global option {}.\n{}\nTo see all global options, run:\n  terrace -help\n", without_value(flag),
+          is_profile ? "For AWS, set AWS_PROFILE. For a Compose file, set COMPOSE_PROFILES in its .env.\n" : ""));
       return 1;
     }
   }

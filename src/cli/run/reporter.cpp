@@ -32,8 +32,8 @@ void TerminalReporter::progress(const std::string& text) {
 
 void TerminalReporter::remark(const std::string& text, Remark kind) {
   if (text.empty() || (kind == Remark::kNoteOnce && !context_.shown_once.insert(text).second)) return;
-  context_.terminal.print_error((kind == Remark::kCaution ? context_.style("[yellow]Warning:[reset] ") : "") +
-                                as_lines(text));
+  if (kind == Remark::kCaution) return context_.warn(text);
+  context_.terminal.print_error(kind == Remark::kItem ? context_.list_item(text) : as_lines(text));
 }
 
 void TerminalReporter::diagnostics(const Diagnostics& diagnostics, const std::string& directory, Show show) {

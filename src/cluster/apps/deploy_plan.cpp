@@ -259,7 +259,6 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   plan.app = TRY(checked(std::move(local)));
   if (plan.choice.unless_equal && !TRY(changes_nothing(apps, plan))) return Failure{*plan.choice.unless_equal};
   apps.reporter.say(heading_of(plan));
-  report_warnings(apps.reporter, plan.app.package);
   return plan;
 }
 

@@ -228,16 +228,4 @@ Status<> check_upload(const std::string& path) {
   return {};
 }
 
-void report_warnings(Reporter& reporter, const app::AppPackage& package) {
-  for (const std::string& each : package.translations) reporter.note(each);
-  std::string harmless;
-  for (const std::string& each : package.warnings) {
-    if (package.harmless.contains(each)) harmless += "\n  " + each;
-  }
-  if (!harmless.empty()) reporter.note("Harmless differences from docker compose, and notes:" + harmless);
-  for (const std::string& each : package.warnings) {
-    if (!package.harmless.contains(each)) reporter.caution(each);
-  }
-}
-
 }  // namespace terrace::cluster

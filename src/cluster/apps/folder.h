@@ -73,7 +73,4 @@ std::string home_of(const Host& host);
 // Fails if a file that is no part of a project must not leave this machine.
 Status<> check_upload(const std::string& path);
 
-// Reports the translations and the warnings of a project, with the harmless ones as one group.
-void report_warnings(Reporter& reporter, const app::AppPackage& package);
-
 }  // namespace terrace::cluster

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/apps/deploy_summary.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -20,6 +22,13 @@ std::string next_command(const Apps& apps, const DeployPlan& plan) {
                      plan.app.name);
 }
 
+// After a failed deploy, a remark may be the cause.
+std::set<std::string> known_remarks(const DeployPlan& plan) {
+  const AppReport* reported = find_app(plan.report, plan.app.name);
+  if (!plan.running || (reported != nullptr && !reported->failed.empty())) return {};
+  return plan.desired.remarks;
+}
+
 class DeploySequence {
  public:
   DeploySequence(const Host& host, Processes& processes, Apps& apps, const DeployOptions& options)
@@ -27,6 +36,8 @@ class DeploySequence {
 
   Result<ProjectDeploy> run(const AppFolder& folder) {
     plan_ = TRY(read_deploy(apps_, folder));
+    plan_.remarks = report_remarks(apps_.reporter, plan_.app.package,
+                                   options_.repeats_remarks ? std::set<std::string>() : known_remarks(plan_));
     TRY(choose_builds(apps_, buildx_, options_.building, plan_));
     const std::string proposal = label_proposal(apps_, plan_);
     apps_.reporter.note(proposal);
@@ -34,6 +45,7 @@ class DeploySequence {
     TRY(check(apps_));
     if (options_.is_dry_run) return ProjectDeploy{std::move(plan_)};
     if (!plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }));
+    report_changes(apps_.reporter, plan_);
     std::string next = proposal.empty() ? next_command(apps_, plan_) : "add the label above, and deploy again";
     AppRequest request = TRY(request_deploy(apps_, plan_, options_.commit));
     return ProjectDeploy{std::move(plan_), std::move(request), std::move(next)};

@@ -16,7 +16,8 @@ struct DeployOptions {
 
   BuildOptions building;
   bool is_dry_run = false;
-  std::string commit;  // as in Origin
+  bool repeats_remarks = false;  // also those that the last deploy has printed
+  std::string commit;            // as in Origin
   // Lists the application. Empty if this command can't apply stacks.
   std::function<Status<>(const MissingListing&)> list;
   // Runs a step that Ctrl-C must end in order.

@@ -24,6 +24,8 @@ std::vector<std::string> texts_of_output(const state::State& state, const std::s
   return texts;
 }
 
+}  // namespace
+
 std::optional<std::string> delegation_task(const Values& values, const state::State& route53,
                                            const Resolver& resolver) {
   std::set<std::string> servers;
@@ -39,8 +41,6 @@ std::optional<std::string> delegation_task(const Values& values, const state::St
   for (const std::string& server : servers) text += fmt::format("\n  {}. NS {}.", domain, server);
   return text;
 }
-
-}  // namespace
 
 std::set<std::string> begun_stacks(Directory& directory, const std::vector<std::string>& names) {
   std::set<std::string> begun;

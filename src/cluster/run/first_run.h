@@ -1,6 +1,7 @@
 // What `terrace up` does around the first apply of a stack, so that a new cluster needs no other command.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -47,6 +48,9 @@ class FirstRun {
   bool has_secrets_to_publish_ = false;
   bool has_new_key_ = false;
 };
+
+// Returns the one of operator_tasks() that is about the NS records, if it is open.
+std::optional<std::string> delegation_task(const Values& values, const state::State& route53, const Resolver& resolver);
 
 // Returns what only the operator can do, each as sentences and indented records. The states are those of these stacks.
 // Without a resolver, no record counts as done.

@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import select
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -159,6 +160,29 @@ class Up(Case):
         self.terrace("up", "-auto-approve", "cloudtrail")
         self.client("cloudtrail").delete_trail(Name="harbor")
         self.terrace("plan", "-detailed-exitcode", expect=2)
+
+    def test_a_second_run_after_ctrl_c_is_as_short_as_the_first(self) -> None:
+        self.new(f"-domain={DOMAIN}")
+        proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        self.environment["AWS_ENDPOINT_URL"] = proxy.endpoint
+
+        def interrupt(_: int, request: world.Request) -> None:
+            if request.operation == "CreateVpc" and "DryRun" not in request.parameters:
+                first.send_signal(signal.SIGINT)
+
+        proxy.before = interrupt
+        with self.terrace.start("up", "-auto-approve", "vpc") as first:
+            said = first.communicate(timeout=120)[0]
+        self.assertEqual((first.returncode, self.created()), (1, {"vpc"}), said)
+        proxy.before = None
+        said = self.terrace("up", "-auto-approve", "etcd", "route53")
+        self.assertRegex(said, r"(?m)^vpc +\d+ ")
+        self.assertNotIn("aws_", said)
+        self.assertEqual((said.count("Only you can do this"), said.count("password manager")), (1, 1), said)
+
+        own = 'resource "aws_iam_user" "own" {\n  name = "own"\n}\n'
+        (self.directory / "stacks/vpc/own.tf").write_text(own)
+        self.assertIn("+ aws_iam_user.own", self.terrace("up", "-auto-approve", "vpc"))
 
     def test_a_declined_run_changes_nothing_in_a_cluster_that_has_begun(self) -> None:
         self.new("-app=shop")

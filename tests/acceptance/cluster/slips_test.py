@@ -121,6 +121,9 @@ class Slips(unittest.TestCase):
             ("apps logs -f shop", "-follow?"),
             ("apps check --file a.yaml", "-f?"),
             ("apps run shop web ls -l", "write --"),
+            ("apps deploy --profile debug", "COMPOSE_PROFILES"),
+            ("--profile debug apps deploy", "COMPOSE_PROFILES"),
+            ("status --profile=harbor", "AWS_PROFILE"),
         ):
             with self.subTest(line):
                 self.assertIn(meant, self.error(line))

@@ -9,6 +9,7 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/line_diff.h"
 #include "cli/views/yaml_text.h"
+#include "cluster/apps/deploy_summary.h"
 #include "cluster/apps/maintenance.h"
 #include "cluster/apps/project_check.h"
 #include "cluster/apps/project_deploy.h"
@@ -142,7 +143,7 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
   if (!app->secrets.empty())
     context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
   context.print(yaml_text(checked_stack(*app)));
-  cluster::report_warnings(reporter, package);
+  cluster::report_remarks(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
   reporter.note(fmt::format("{} can be deployed{}.", app->name,
@@ -267,6 +268,7 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     folder_flags.options.arguments = arguments;
     const cluster::AppFolder folder = TRY(cluster::checked(folder_flags.open(directory, processes, command.rest)));
     options.building.platforms = TRY(parse_platforms(platforms));
+    options.repeats_remarks = command.json || options.is_dry_run;
     if (!options.is_dry_run) options.commit = commit_of(context, FolderFlags::path_in(command.rest));
     if (!command.json && !command.cluster_name) {
       options.list = [&](const cluster::MissingListing& missing) {

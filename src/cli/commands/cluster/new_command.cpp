@@ -93,9 +93,9 @@ void warn_of_neighbours(const Context& context, const std::string& directory, co
     if (!longer.starts_with(shorter + "-") ||
         !context.files.exists(fmt::format("{}/{}/cluster.tfvars", parent, entry.name)))
       continue;
-    context.print(
-        fmt::format("Warning: the IAM policy for operators of {0} also covers {1}, because its name begins with "
-                    "\"{0}-\". To keep them apart, use another name or another account.\n\n",
+    context.warn(
+        fmt::format("The IAM policy for operators of {0} also covers {1}, because its name begins with "
+                    "\"{0}-\". To keep them apart, use another name or another account.",
                     shorter, longer));
   }
 }

@@ -105,11 +105,7 @@ std::string total_text(const Context& context, const cluster::Plans& plans) {
 
 std::string tasks_text(const Context& context, const std::vector<std::string>& tasks) {
   std::string text = tasks.empty() ? "" : context.style("\n[bold]Only you can do this:[reset]") + "\n";
-  for (const std::string& task : tasks) {
-    const std::vector<std::string> lines = split(visible(task), '\n');
-    text += "- " + joined(split(wrap_words(lines.front(), context.terminal.width() - 2), '\n'), "\n  ") + "\n";
-    for (size_t i = 1; i < lines.size(); ++i) text += "  " + lines[i] + "\n";
-  }
+  for (const std::string& task : tasks) text += context.list_item(task);
   return text;
 }
 

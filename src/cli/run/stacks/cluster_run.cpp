@@ -68,9 +68,14 @@ bool ClusterRun::is_guided() const {
   return flags_.is_up && cluster::chooses_stacks(access_.values());
 }
 
-// The directory has read its states before the apply.
+// The directory has read its states before the apply. A stack stays new until one of its applies is complete.
 bool ClusterRun::is_brief(const std::string& name) const {
-  return is_guided() && cluster::is_platform_stack(name) && !access_.was_created(name);
+  if (!is_guided() || !cluster::is_platform_stack(name)) return false;
+  if (!access_.was_created(name)) return true;
+  const plan::Plan* plan = plan_of(name);
+  if (plan == nullptr || !plan->prior_state.applied_values.empty()) return false;
+  const plan::Counts counts = plan::count_changes(*plan);
+  return counts.create > 0 && counts.update + counts.destroy + counts.import + counts.forget == 0;
 }
 
 bool ClusterRun::select(const Result<Arguments>& names, bool dependents) {
@@ -239,8 +244,10 @@ void ClusterRun::on_applied(const std::string& name, const apply::ApplyResult& r
 void ClusterRun::on_finished(const std::string& name) {
   const StackRun& run = *runs_.at(name);
   progress_->finish(name, run.not_applied);
-  if (name == "route53" && is_guided() && !flags_.json && run.added > 0)
-    context_.print(tasks_text(context_, cluster::operator_tasks(access_, run.operation->session().state(), {}, {})));
+  if (name != "route53" || !is_guided() || flags_.json || run.added == 0) return;
+  if (const auto task = cluster::delegation_task(access_.values(), run.operation->session().state(), {}))
+    context_.print(context_.style("\n[bold]You can delegate the domain now:[reset]") + "\n" +
+                   context_.list_item(*task));
 }
 
 void ClusterRun::close() {

@@ -1,0 +1,85 @@
+"""What `terrace apps deploy` says about a project's files, the first time and later, and about its request."""
+
+import json
+import unittest
+from typing import Any
+
+import cluster
+import reports
+import world
+
+WEB = {"image": "web:1", "ports": ["127.0.0.1:8080:80"], "volumes": ["data:/data"], "environment": {"MODE": "first"}}
+
+
+class DeployOutput(cluster.AppliedCase, reports.Reports):
+    stacks = ("s3",)
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.s3 = world.session(self.moto.endpoint)("s3")
+        (self.cluster.directory / "shop").mkdir()
+        self.write(web=WEB)
+
+    def write(self, **services: Any) -> None:
+        compose = {"services": services, "volumes": {"data": {}}}
+        (self.cluster.directory / "shop/compose.yaml").write_text(json.dumps(compose))
+        checked = json.loads(self.terrace("apps", "check", "-json", "shop"))
+        self.remarks, self.harmless = set(checked["warnings"]), set(checked["harmless"])
+
+    def printed(self, *words: str) -> set[str]:
+        self.said = self.terrace("apps", *words, "shop")
+        return {each for each in self.remarks if each in " ".join(self.said.split())}
+
+    def test_a_remark_is_printed_once(self) -> None:
+        first = self.remarks
+        self.assertTrue(first > self.harmless > set())
+        self.assertEqual(self.printed("deploy", "-detach"), first)
+        self.assertEqual(self.printed("deploy", "-detach"), set())
+        self.assertIn("1 warning and 1 note", self.said)
+        self.write(web=WEB, admin={"image": "admin:1", "ports": ["127.0.0.1:9090:80"]})
+        self.assertTrue(self.remarks > first)
+        self.assertEqual(self.printed("deploy", "-dry-run"), self.remarks)
+        self.assertEqual(self.printed("deploy", "-detach"), self.remarks - first)
+        for words in ("deploy", "-detach", "-json"), ("check",):
+            self.assertEqual(self.printed(*words), self.remarks)
+
+        wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+        shop = {"name": "shop", "version": wanted["version"], "state": "failed", "ended": True}
+        self.put("apps/status", {"time": reports.ago(0), "applications": [shop | {"failed": {"version": "v2"}}]})
+        self.assertEqual(self.printed("deploy", "-detach"), self.remarks)
+
+    def test_remarks_are_wrapped(self) -> None:
+        self.assertGreater(min(len(max(each, key=len)) for each in (self.harmless, self.remarks - self.harmless)), 78)
+        self.assertEqual(self.printed("deploy", "-detach"), self.remarks)
+        lines = self.said.partition("Deploying")[0].splitlines()
+        self.assertEqual([line for line in lines if len(line) > 78], [])
+
+    def test_changes_are_named_without_their_values(self) -> None:
+        def changes() -> list[str]:
+            self.printed("deploy", "-detach")
+            return [line.strip() for line in self.said.splitlines() if line.startswith("  service ")]
+
+        self.write(web=WEB, old={"image": "old:1"})
+        self.assertEqual(changes(), [])
+        self.assertEqual(changes(), [])
+        self.write(web=WEB | {"image": "web:2", "environment": {"MODE": "hidden"}}, new={"image": "new:1"})
+        expected = ["service new: added", "service old: removed", "service web: environment.MODE, image"]
+        self.assertEqual(changes(), expected)
+        self.assertNotIn("hidden", self.said)
+
+    def test_a_deploy_that_has_begun_outlasts_a_cancelled_scale(self) -> None:
+        """The report lags: the swarm leader has begun the deploy, and has withdrawn the scale that joined it."""
+
+        def withdraw(_: int, request: world.Request) -> None:
+            if request.method == "PUT" and "/apps/wanted/" in request.path:
+                wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+                wanted["joined"] = {"request": "scale", "earlier": [wanted["request"]]}
+                wanted["withdrawn"] = {"request": "scale", "back_to": wanted["request"], "who": "bob"}
+                self.put("apps/wanted/shop", wanted)
+
+        self.proxy.after = withdraw
+        self.terrace("apps", "deploy", "-timeout=1ms", "shop", expect=2)
+
+
+if __name__ == "__main__":
+    unittest.main()
