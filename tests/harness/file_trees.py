@@ -12,8 +12,6 @@ import time
 NAMES = ("a", "b", "c", "d", ".hidden", "-rf", "two  words ", "*[x]\\", "line\nbreak", "caf\u00e9", "latin\udce9")
 SIZES = (0, 1, 10, 10, 10, 5000, 5000, 100_000, 3_000_000)  # restic divides only the last
 ACL = "system.posix_acl_access"
-# Only CAP_SYS_ADMIN sets these, and no run has it. They are not restored, and must not fail a restore.
-PRIVILEGED = ("trusted.overlay.opaque", "security.NTACL")
 
 
 def acl_for(user: int) -> bytes:
@@ -36,8 +34,7 @@ def describe(root: pathlib.Path) -> dict[str, tuple[object, ...]]:
         content = os.readlink(path) if path.is_symlink() else ""
         if stat.S_ISREG(facts.st_mode):
             content = hashlib.sha256(path.read_bytes()).hexdigest()
-        keys = os.listxattr(path, follow_symlinks=False)
-        attributes = {key: os.getxattr(path, key) for key in keys if key not in PRIVILEGED}
+        attributes = {key: os.getxattr(path, key) for key in os.listxattr(path, follow_symlinks=False)}
         link = first_names.setdefault(facts.st_ino, name)
         found[name] = facts.st_mode, facts.st_uid, facts.st_gid, facts.st_mtime_ns, link, attributes, content
     return found
@@ -116,5 +113,3 @@ class Editor:
             os.removexattr(path, ACL)
         else:
             os.setxattr(path, ACL, acl_for(self.dice.getrandbits(16)))  # older kernels have no "user." in tmpfs
-            for key in PRIVILEGED:
-                os.setxattr(path, key, b"y")

@@ -265,6 +265,21 @@ class Files(unittest.TestCase):
         life.back_up()
         self.assert_saved(life)
 
+    def test_attributes_that_no_run_may_set_stop_a_move_but_no_restore(self) -> None:
+        for name in "security.NTACL", "trusted.overlay.opaque":
+            with self.subTest(name):
+                life = self.calm_life(on_btrfs=True)
+                life.after_snapshot = life.edit = lambda _: None
+                file = life.home.volume / "file"
+                file.write_text("saved")
+                os.setxattr(file, name, b"y")
+                with self.assertRaisesRegex(AssertionError, "copy-in exited"):
+                    life.move()
+                life.back_up()
+                file.write_text("changed")
+                life.restore()
+                self.assertEqual((file.read_text(), os.listxattr(file)), ("saved", []))
+
     def test_only_a_folder_of_dockers_is_erased(self) -> None:
         for is_dockers in True, False:
             life = self.calm_life(on_btrfs=is_dockers)

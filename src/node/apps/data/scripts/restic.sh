@@ -330,7 +330,8 @@ case $1 in
     ;;
   copy-in)
     distrust_files
-    with_attributes restore "$SNAPSHOT:/volumes" --target /volumes --delete --overwrite if-changed
+    # A move has no reason to give up an attribute: if it fails, the volume stays where it is.
+    restore "$SNAPSHOT:/volumes" --exclude-xattr security.selinux --target /volumes --delete --overwrite if-changed
     sync -f /volumes/*
     ;;
   fetch)
