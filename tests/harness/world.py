@@ -4,6 +4,7 @@ import atexit
 import base64
 import contextlib
 import gc
+import hashlib
 import http.client
 import http.server
 import json
@@ -23,6 +24,8 @@ from emulator.request import Request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
+# etcd ends a snapshot with the SHA-256 of all before it.
+ETCD_SNAPSHOT = b"data" + hashlib.sha256(b"data").digest()
 ACCOUNT = "123456789012"
 GITHUB = "https://token.actions.githubusercontent.com"
 DENIED = 403, b"<Error><Code>AccessDenied</Code><Message>Access Denied</Message></Error>"  # as S3 says it

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include "base/age.h"
 #include "cluster/cluster_lock.h"
 #include "cluster/leader_requests.h"
@@ -29,6 +30,26 @@ Result<std::string> choose_snapshot(const Cluster& cluster, const std::optional<
   if (std::ranges::count(keys, snapshot) > 0) return snapshot;
   return fail_with(Error::kNotFound, "There is no snapshot " + snapshot,
                    "To list the snapshots, run \"terrace etcd snapshots\".");
+}
+
+// The members put their data aside before they read the snapshot, so a damaged one would leave no etcd at all.
+Status<> check_snapshot(const Cluster& cluster, Reporter& reporter, const std::string& snapshot) {
+  if (cluster.backend == nullptr) return {};
+  reporter.progress("Checking the snapshot");
+  node::SnapshotCheck check;
+  aws::CallOptions options;
+  options.max_attempts = 1;  // a second one would repeat the first bytes
+  options.on_body = [&check](std::string_view bytes) { check.read(bytes); };
+  const nlohmann::json object = {{"Bucket", cluster.bucket_name}, {"Key", snapshot}};
+  const Result<nlohmann::json> read =
+      cluster.call("Reading the snapshot", cluster.aws().client().call("s3", "GetObject", object, std::move(options)));
+  reporter.progress("");
+  if (!read.ok()) return Failure{read.error()};
+  if (check.is_whole()) return {};
+  return refuse("The snapshot is damaged",
+                fmt::format("{} does not end with the checksum that etcd gives a snapshot. Nothing was changed. Name "
+                            "another one from \"terrace etcd snapshots\".",
+                            cluster.url_of(snapshot)));
 }
 
 // Replaces the marker by one that asks for a restore.
@@ -98,6 +119,7 @@ Result<std::vector<std::string>> list_snapshots(const Cluster& cluster) {
 
 Status<> restore_etcd(const Cluster& cluster, Reporter& reporter, const EtcdRestoreOptions& options) {
   const std::string snapshot = TRY(choose_snapshot(cluster, options.snapshot));
+  TRY(check_snapshot(cluster, reporter, snapshot));
   ClusterLock lock(cluster, reporter);
   TRY(lock.acquire("etcd restore"));
   TRY(options.consent.ask(lock, {"Restore", fmt::format("Do you want to restore etcd from {}?", snapshot),

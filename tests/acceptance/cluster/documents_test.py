@@ -51,7 +51,7 @@ class Documents(unittest.TestCase):
         variables = environment(self.moto.endpoint)
         world.Terrace(old.directory, variables)("certs", "create")
         snapshot = "20260101T000000Z-1"
-        (old.directory.parent / f"{snapshot}.db").write_bytes(b"a snapshot")
+        (old.directory.parent / f"{snapshot}.db").write_bytes(world.ETCD_SNAPSHOT)
         placeholders = {"ADDRESS": "198.51.100.7", "ACCOUNT": world.ACCOUNT, "SNAPSHOT": snapshot}
         shell = documents.Shell("docs/operations.md", old.directory.parent, variables, placeholders=placeholders)
         shell.run("A region is down", answers=ANSWERS)

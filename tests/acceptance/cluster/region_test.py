@@ -40,7 +40,7 @@ class RegionTest(unittest.TestCase):
         self.addCleanup(old.close)
         Operator(old.directory, self.moto.endpoint)("certs create")
         shutil.copytree(old.directory, self.folder / "harbor")
-        (self.folder / f"{SNAPSHOT}.db").write_bytes(b"a snapshot")
+        (self.folder / f"{SNAPSHOT}.db").write_bytes(world.ETCD_SNAPSHOT)
         self.proxy = world.Proxy(self.moto.endpoint)
         self.addCleanup(self.proxy.close)
 

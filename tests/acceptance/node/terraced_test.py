@@ -500,6 +500,11 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
 
         etcd.put("a", "2")
         self.assertIn("There is no snapshot", terrace("etcd", "restore", "-auto-approve", "yesterday.db", expect=1))
+        s3, bucket = self.account.s3, self.account.bucket
+        whole = s3.get_object(Bucket=bucket, Key=f"etcd/snapshots/{name}")["Body"].read()
+        for damaged in b"", whole[:-1], whole[:4096], whole[:100] + bytes([whole[100] ^ 1]) + whole[101:]:
+            s3.put_object(Bucket=bucket, Key="etcd/snapshots/damaged.db", Body=damaged)
+            terrace("etcd", "restore", "-auto-approve", "damaged.db", expect=1)
         self.assertIn("Restore cancelled", terrace("etcd", "restore", name, expect=1))
         self.assertEqual(etcd.get("a"), "2")
         terrace("etcd", "restore", "-auto-approve", name)
