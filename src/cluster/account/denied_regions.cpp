@@ -13,6 +13,17 @@ struct PlainRead {
   const char* setting;
 };
 
+constexpr PlainRead kOwnRegionRead = {"ec2", "DescribeAvailabilityZones", "region", "region"};
+
+Finding denial(const std::string& region, const PlainRead& read) {
+  return {Finding::Level::kError, read.finding,
+          fmt::format("the account's organization denies even {}:{} in {}, so it may allow only other regions",
+                      read.service, read.operation, region),
+          fmt::format("Set {} in cluster.tfvars to one that it allows. An account from AWS's newer sign-up has only "
+                      "the region in which its console opens.",
+                      read.setting)};
+}
+
 Task<std::optional<Finding>> try_read(aws::Backend& backend, std::string region, PlainRead read) {
   aws::CallOptions options;
   options.region = region;
@@ -20,13 +31,7 @@ Task<std::optional<Finding>> try_read(aws::Backend& backend, std::string region,
   const aws::ApiResult response =
       co_await backend.client().call(read.service, read.operation, nlohmann::json::object(), options);
   if (response || !is_denied_by_organization(response.error())) co_return std::nullopt;
-  co_return Finding{
-      Finding::Level::kError, read.finding,
-      fmt::format("the account's organization denies even {}:{} in {}, so it may allow only other regions",
-                  read.service, read.operation, region),
-      fmt::format("Set {} in cluster.tfvars to one that it allows. An account from AWS's newer sign-up has only the "
-                  "region in which its console opens.",
-                  read.setting)};
+  co_return denial(region, read);
 }
 
 }  // namespace
@@ -35,8 +40,14 @@ bool is_denied_by_organization(const aws::ApiError& error) {
   return error.message.find("service control policy") != std::string::npos;
 }
 
+Finding own_region_denied(const std::string& region) {
+  Finding finding = denial(region, kOwnRegionRead);
+  finding.is_final = true;
+  return finding;
+}
+
 Task<std::optional<Finding>> examine_own_region(aws::Backend& backend) {
-  return try_read(backend, backend.region(), {"ec2", "DescribeAvailabilityZones", "region", "region"});
+  return try_read(backend, backend.region(), kOwnRegionRead);
 }
 
 Task<std::optional<Finding>> examine_backup_region(aws::Backend& backend, std::string region) {

@@ -95,11 +95,8 @@ class Examination {
 
   Task<std::vector<Finding>> run() {
     co_await clock();
-    if (std::optional<Finding> denied = co_await examine_own_region(backend_)) {
-      findings_.push_back(std::move(*denied));
-      co_return std::move(findings_);  // each other check would fail, too
-    }
     co_await zones();
+    if (findings_.back().is_final) co_return std::move(findings_);
     co_await backup_region();
     co_await images();
     types();
@@ -209,6 +206,8 @@ class Examination {
     Json params = Json::object();
     params["Filters"] = filter_by("zone-type", {"availability-zone"});
     const aws::ApiResult response = co_await call("ec2", "DescribeAvailabilityZones", std::move(params));
+    if (!response && is_denied_by_organization(response.error()))
+      co_return findings_.push_back(own_region_denied(backend_.region()));
     if (!response) {
       const bool is_off = response.error().code == "OptInRequired" || response.error().code == "AuthFailure";
       co_return found(Finding::Level::kError, "region", response.error().describe(),

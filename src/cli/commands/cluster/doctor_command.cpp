@@ -115,7 +115,7 @@ void examine(Context& context, ClusterAccess& access, const Arguments& named, co
   if (named.empty()) optional = optional_stacks(access.stacks(), cluster::begun_stacks(access, names));
   for (cluster::Finding& finding : context.loop.run(cluster::examine_stacks(access, *opened.value, names, optional)))
     findings.push_back(std::move(finding));
-  if (findings.back().name == "region" && findings.back().level == Level::kError) return;  // all of it is denied
+  if (findings.back().is_final) return;
   if (std::ranges::count(names, "https") > 0) {
     for (cluster::Finding& finding : cluster::examine_external_records(access.values(), access.state("https"),
                                                                        cluster::resolver_for(*opened.value), false))
