@@ -114,8 +114,9 @@ resource "aws_acm_certificate_validation" "this" {
   certificate_arn         = aws_acm_certificate.this[0].arn
   validation_record_fqdns = length(local.external) > 0 ? null : [for record in aws_route53_record.validation : record.fqdn]
 
+  # ACM takes up to 30 minutes once the records exist, and longer if it has looked for them before.
   timeouts {
-    create = "20m"
+    create = "2h"
   }
 }
 

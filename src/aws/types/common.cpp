@@ -79,15 +79,15 @@ Wait::Wait(Context& context, std::optional<Duration> limit)
       limit_(limit.value_or(time_limit(context))),
       end_(context.backend.loop().clock().monotonic() + limit_ - time_spent(context)) {}
 
-bool Wait::is_over(std::string what, std::string why) {
+bool Wait::is_over(std::string what, std::string why, std::string advice) {
   if (context_.backend.loop().clock().monotonic() < end_) return false;
   auto seconds = std::chrono::duration_cast<std::chrono::seconds>(limit_).count();
   constexpr int kMinute = 60;
   std::string text = seconds % kMinute == 0 ? count_text(seconds / kMinute, "minute") : count_text(seconds, "second");
   bool can_be_set =
       std::any_of(context_.rows.begin(), context_.rows.end(), [](const Row& row) { return row.name == "timeouts"; });
-  context_.fail(std::move(what),
-                fmt::format("{} after {}{}", why, text, can_be_set ? "; to wait longer, set the timeouts block" : ""));
+  if (advice.empty() && can_be_set) advice = "to wait longer, set the timeouts block";
+  context_.fail(std::move(what), fmt::format("{} after {}{}{}", why, text, advice.empty() ? "" : "; ", advice));
   return true;
 }
 

@@ -28,7 +28,8 @@ class Wait {
  public:
   explicit Wait(Context& context, std::optional<Duration> limit = std::nullopt);  // without one time_limit
   // True when time_limit has passed since the wait began; says then that doing `what` failed, because `why`.
-  bool is_over(std::string what, std::string why);
+  // `advice` replaces that to set the timeouts block.
+  bool is_over(std::string what, std::string why, std::string advice = "");
   Task<void> pause();  // one second, then more, at most ten
 
  private:

@@ -31,6 +31,13 @@ bool deletes_address(const plan::Plan& plan, const plan::Node& node) {
 
 }  // namespace
 
+bool requests_certificate(const plan::Plan& plan) {
+  return std::ranges::any_of(plan.graph.nodes(), [&](const plan::Node& node) {
+    return node.step == plan::Step::kCreate &&
+           plan.resource_of(plan.changes[node.subject]).address.type == "aws_acm_certificate";
+  });
+}
+
 bool deletes_addresses(const plan::Plan& plan) {
   return std::ranges::any_of(plan.graph.nodes(), [&](const plan::Node& node) { return deletes_address(plan, node); });
 }
@@ -68,7 +75,7 @@ Task<Diagnostics> check_certificate_wait(Directory& directory, const state::Stat
   }
   if (must_stop && !has_waited) {
     diagnostics.error("ACM cannot issue the certificate yet",
-                      text + "\nThe certificate stays requested. When the DNS is ready, run the same command again.");
+                      text + "\nWhen the DNS is ready, run the same command again.");
   } else if (!text.empty()) {
     diagnostics.warning("The certificate depends on the domain's DNS", text);
   }

@@ -12,10 +12,11 @@ namespace terrace::cluster {
 // It never has the deletion of an address record: old names work until the new ones have a certificate.
 std::vector<bool> steps_before_certificate_wait(const plan::Plan& plan, bool with_the_wait = false);
 
+bool requests_certificate(const plan::Plan& plan);
 bool deletes_addresses(const plan::Plan& plan);
 
-// Returns an error that says what is missing, or a warning if DNS can't tell. `https` has the requested certificate. If
-// `has_waited`, returns only a warning with all that ACM needs.
+// Returns an error that says what is missing, or a warning if DNS can't tell. `https` has the certificate, once that is
+// requested. If `has_waited`, returns only a warning with all that ACM needs.
 Task<Diagnostics> check_certificate_wait(Directory& directory, const state::State& https, bool has_waited);
 
 // Repeats that check until it has no error, the time is over, or the operator interrupts.

@@ -235,9 +235,15 @@ Task<bool> StacksRun::run_certificate_steps(std::string name, bool with_the_wait
 
 // Creates the certificate and its records, and nothing that is billed. Returns whether ACM can issue it.
 Task<bool> StacksRun::request_certificate(std::string name, StackRun& run) {
-  const bool requested = co_await run_certificate_steps(name, false);
-  if (!requested) co_return false;
-  const Diagnostics checked = co_await await_dns(directory_, run.operation->session().state(), dns_timeout_);
+  // ACM looks for the records at once. After a miss, its next look can take hours, so the delegation comes first.
+  const state::State none;
+  Diagnostics checked;
+  if (requests_certificate(*plan_of(name))) checked = co_await await_dns(directory_, none, dns_timeout_);
+  if (!checked.has_errors()) {
+    const bool requested = co_await run_certificate_steps(name, false);
+    if (!requested) co_return false;
+    checked = co_await await_dns(directory_, run.operation->session().state(), dns_timeout_);
+  }
   tell(name, checked);
   if (!checked.has_errors()) co_return co_await plan_again(name, run);
   run.outcome = counts_text(run) + ", the rest not started. ";

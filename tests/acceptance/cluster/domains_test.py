@@ -214,6 +214,7 @@ class Domains(Case):
         self.assertEqual(self.balancers(), 0)
         servers = json.loads(self.terrace("output", "-json", "route53", "name_servers"))
         self.assertIn(servers[0], said)
+        self.assertEqual(self.client("acm").list_certificates()["CertificateSummaryList"], [], "requested too early")
         self.publish("example.com", "NS", *servers)
         stopped = self.say("up -auto-approve -only https", 1)
         ((name, value),) = set(re.findall(r"(_\S+\.example\.org) CNAME (\S+)", stopped))

@@ -91,6 +91,16 @@ TEST_F(ProviderTest, TellsAwsOfBlocksOnlyWhatIsSet) {
   EXPECT_THAT(sent["PutScalingPolicy"], Not(HasSubstr("Period=")));
 }
 
+TEST_F(ProviderTest, TheEndOfTheWaitForACertificateAdvisesAnotherRun) {
+  ASSERT_EQ(configure(), "");
+  answers["https://acm.eu-west-1.amazonaws.com/"] =
+      R"({"Certificate": {"Status": "PENDING_VALIDATION", "Type": "AMAZON_ISSUED"}})";
+  const Json planned = {{"certificate_arn", "arn:aws:acm:us-west-2:123456789012:certificate/a"}};
+  const std::string error = apply("aws_acm_certificate_validation", nullptr, planned);
+  EXPECT_THAT(error, HasSubstr("terrace up"));
+  EXPECT_THAT(error, Not(HasSubstr("timeouts")));
+}
+
 TEST_F(ProviderTest, WaitsAsLongAsTheBlockTimeoutsSays) {
   ASSERT_EQ(configure(), "");
   std::string gateway = "<natGatewayId>nat-1</natGatewayId><state>pending</state>";

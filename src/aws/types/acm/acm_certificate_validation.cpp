@@ -94,7 +94,9 @@ Task<bool> create(Context& c) {
               (why == "CAA_ERROR" ? ". A CAA record of the domain or of a parent must allow amazon.com" : "") +
               ". The next apply requests a new certificate");
     }
-    if (wait.is_over("waiting for", "ACM has not validated " + unproven(certificate))) co_return false;
+    if (wait.is_over("waiting for", "ACM has not validated " + unproven(certificate),
+                     "it keeps trying for 72 hours, so run \"terrace up\" or the apply again"))
+      co_return false;
     co_await wait.pause();
   }
 }
