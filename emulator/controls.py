@@ -74,7 +74,8 @@ class Controls:
 
     def rds_roots(self, pem: str) -> bytes:
         self.roots = pem.encode() or self.roots
-        return self.databases.server.roots() if self.databases and self.databases.server else self.roots
+        server = self.databases.server if self.databases else None
+        return server.roots() if server and not self.roots else self.roots
 
     def set_console(self, argument: str) -> None:
         instance, _, output = argument.partition("=")

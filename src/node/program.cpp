@@ -6,6 +6,7 @@
 #include "base/json_fields.h"
 #include "node/boot/application_sync.h"
 #include "node/boot/bootstrap.h"
+#include "node/boot/update_lookups.h"
 #include "node/client_node.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/etcd_node.h"
@@ -230,6 +231,7 @@ struct Program::Impl {
   // Zincati, the updater of Fedora CoreOS, asks before it reboots into an update, and tells when it is done
   // (https://coreos.github.io/zincati/development/fleetlock/protocol/). The place is given back without being told.
   Task<Page> respond(PageRequest request) {
+    if (request.method == "GET" && request.path == "/update-lookups") co_return co_await update_lookups();
     const bool is_before_reboot = request.path == "/v1/pre-reboot";
     if (request.method != "POST" || (!is_before_reboot && request.path != "/v1/steady-state")) co_return page(request);
     if (request.headers["fleet-lock-protocol"] != "true")
@@ -239,6 +241,16 @@ struct Program::Impl {
     if (is_granted) co_return Page{200, "application/json", "{}\n"};
     const nlohmann::json wait{{"kind", "not_yet"}, {"value", "it is not this node's turn to reboot"}};
     co_return Page{503, "application/json", json_text(wait) + "\n"};
+  }
+
+  Task<Page> update_lookups() {
+    SystemProcesses processes(effects_.network);
+    const std::string* path = aws::environment_value(environment_, "PATH");
+    Task<UpdateLookups> tried =
+        try_update_lookups(processes, monitor_->system().versions(), path == nullptr ? "" : *path);
+    const UpdateLookups lookups = co_await tried;
+    const nlohmann::json document{{"answers", lookups.answers}, {"problem", lookups.problem}};
+    co_return Page{200, "application/json", json_text(document) + "\n"};
   }
 
   Page page(const PageRequest& request) {

@@ -10,7 +10,7 @@ import swarm
 
 # The image of the example application and the self-test.
 IMAGE = "busybox:1.37"
-PROGRAMS = ["sh", "grep", "head", "httpd", "mkdir", "sleep", "timeout", "wc", "wget"]
+PROGRAMS = ["sh", "grep", "head", "httpd", "mkdir", "nc", "sleep", "timeout", "wc", "wget"]
 
 
 class NewAccount(lab.Lab):
@@ -22,7 +22,7 @@ class NewAccount(lab.Lab):
             image = swarm.save_image(pathlib.Path(folder, "image.tar"), IMAGE, PROGRAMS, {})
             super().__init__("-empty", "-containers", "-new-account", f"-preload={image}", *options)
 
-    def shell(self, line: str, typed: str = "", expect: int = 0) -> str:
+    def shell(self, line: str, typed: str = "", expect: int | None = 0) -> str:
         """Runs a command line with `typed` as its input."""
         variables = [f"{name}={value}" for name, value in self.variables.items()]
         return self.run(

@@ -132,6 +132,16 @@ std::string listing_entry(const std::string& app, bool has_database) {
   return fmt::format("{} = {}", is_plain ? app : json_text(app), has_database ? "{ database = true }" : "{}");
 }
 
+std::map<std::string, std::string> site_values(const std::vector<std::string>& apps, bool has_database) {
+  std::map<std::string, std::string> values = {{"optional_stacks", "[]"},
+                                               {"rds_engines", has_database ? R"(["postgres"])" : "[]"}};
+  std::vector<std::string> entries;
+  entries.reserve(apps.size());
+  for (const std::string& app : apps) entries.push_back(listing_entry(app, has_database));
+  if (!entries.empty()) values["applications"] = "{ " + joined(entries) + " }";
+  return values;
+}
+
 std::vector<std::string> MissingListing::stacks() const {
   if (needs_database) return {"rds", kApplicationsStack};
   return {kApplicationsStack};

@@ -15,6 +15,8 @@ namespace terrace::cluster {
 Status<> check_listed_name(const std::string& name);
 // Returns "shop = { database = true }".
 std::string listing_entry(const std::string& app, bool has_database);
+// Returns the expressions, by variable, with which `terrace up` creates just a cluster for these applications.
+std::map<std::string, std::string> site_values(const std::vector<std::string>& apps, bool has_database);
 
 struct MissingListing {
   std::string app;

@@ -9,6 +9,7 @@
 namespace terrace::cluster {
 
 inline constexpr const char* kSelftestApp = "selftest";
+inline constexpr const char* kGuideSelftestApp = "shop";
 inline constexpr const char* kListedSelftestApp = "listed";
 inline constexpr const char* kListedSelftestLine = "The listed application runs.";
 inline constexpr const char* kSelftestDomain = "selftest.invalid";

@@ -1,15 +1,15 @@
-// The checks of `terrace selftest`. They test behaviour that only a real AWS account can show.
+// The checks of `terrace selftest`, in their order and with what each needs. They test behaviour that only a real AWS
+// account can show.
 #pragma once
 
 #include <functional>
-#include <optional>
-#include <span>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "cluster/groups.h"
-#include "cluster/selftest/selftest_app.h"
-#include "cluster/selftest/selftest_cluster.h"
+#include "cluster/selftest/cluster_checks.h"
+#include "cluster/selftest/guide_checks.h"
+#include "cluster/selftest/node_checks.h"
 
 namespace terrace::cluster {
 
@@ -17,83 +17,42 @@ class SelftestChecks {
  public:
   struct Check {
     const char* name;
-    CheckResult (SelftestChecks::*run)();
-    bool is_needed;  // the later checks depend on it
+    std::function<CheckResult()> run;
+    std::vector<std::string> needs = {};   // the checks that must have passed
+    std::vector<std::string> stacks = {};  // that must have been created
+    bool is_disruptive = false;            // if it fails, the cluster may not work any more
   };
 
   // `timeout` limits each wait for the cluster.
-  SelftestChecks(const Host& host, SelftestCluster& cluster, std::string image, Duration timeout);
+  SelftestChecks(const Host& host, SelftestCluster& cluster, const std::string& image, Duration timeout);
+  SelftestChecks(const SelftestChecks&) = delete;
+  SelftestChecks& operator=(const SelftestChecks&) = delete;
 
   // Checks the account. Changes nothing, so it runs before the user is asked.
-  CheckResult account();
+  CheckResult account() { return cluster_.account(); }
   // Returns whether the vCPU quota allows a third node. Valid after account().
-  bool has_spare_node() const { return has_spare_node_; }
+  bool has_spare_node() const { return cluster_.has_spare_node(); }
+  // Returns sentences about the programs that this machine lacks for some checks.
+  std::vector<std::string> missing_programs() const;
   // Returns the stacks that the checks create, with their dependencies.
   static std::vector<std::string> stacks();
   // Returns the other checks, in the order in which they run.
-  static std::span<const Check> checks();
+  const std::vector<Check>& checks() const { return checks_; }
+  // Runs one of them, or leaves it out if it lacks what it needs.
+  CheckResult run(const Check& check);
   // Returns the checks that this self-test cannot make, with the reasons.
-  std::vector<CheckResult> left_out() const;
+  std::vector<CheckResult> left_out();
 
  private:
-  using Lines = std::vector<ProbeLine>;
+  std::vector<Check> list_checks();
 
-  CheckResult create();
-  CheckResult healthy();
-  CheckResult conditional_write();
-  CheckResult application();
-  CheckResult etcd_write();
-  CheckResult replace_worker();
-  CheckResult replace_etcd();
-  CheckResult snapshot();
-  CheckResult restore();
-  CheckResult two_workers();
-  CheckResult proxy();
-  CheckResult alarms();
-  CheckResult task_role();
-  CheckResult task_logs();
-  CheckResult ecr();
-  CheckResult ssh_tunnel();
-  CheckResult load_balancer();
-  CheckResult https();
-  CheckResult databases();
-  CheckResult task_database();
-  CheckResult task_backup();
-  CheckResult second_plan();
-
-  // These return the failed check, or nullopt on success.
-  std::optional<CheckResult> succeeds(const std::vector<std::string>& arguments);
-  std::optional<CheckResult> wait_until_healthy();
-  std::optional<CheckResult> deploy();
-  std::optional<CheckResult> deploy(const std::string& name, const std::string& compose_file);
-  // Applies the stack applications, and deploys the application that it lists.
-  std::optional<CheckResult> deploy_listed(bool has_database);
-  // Imports a self-signed certificate into ACM, and sets https_certificate_arn.
-  std::optional<CheckResult> import_certificate();
-  std::optional<CheckResult> read_nodes(const std::string& role, std::vector<Node>& nodes);
-  // Polls the probes' logs until `is_done` holds for the lines from `since_s` on.
-  std::optional<CheckResult> wait_for_probes(const std::string& what, int64_t since_s,
-                                             const std::function<bool(const Lines&)>& is_done);
-  // Waits for a new write to etcd, and sets writes_. Fails if etcd has lost earlier ones.
-  std::optional<CheckResult> wait_for_write();
-
-  // Polls until `is_done` holds, or fails with its error. Returns whether it held within `timeout`.
-  Result<bool, aws::ApiError> poll(const std::string& what, Duration timeout,
-                                   const std::function<Result<bool, aws::ApiError>()>& is_done);
-
-  CheckResult replace(const std::string& role);
-  int64_t now_s();
-  bool was_created(const std::string& stack) const;
-
-  const Host& host_;
-  SelftestCluster& cluster_;
-  SelftestApp app_;
-  Duration timeout_;
-  bool has_spare_node_ = false;
-  std::vector<std::string> created_ = {"worker"};  // the stacks whose `up` succeeded
-  int64_t writes_ = 0;                             // the probe's count of writes, as last seen
-  int64_t writes_before_snapshot_ = 0;
-  std::string snapshot_;
+  SelftestSteps steps_;
+  ClusterChecks cluster_;
+  GuideChecks guide_;
+  NodeChecks node_;
+  std::vector<Check> checks_;
+  std::set<std::string> passed_;
+  std::string broken_by_;  // the check since whose failure the cluster does not work
 };
 
 }  // namespace terrace::cluster

@@ -1,6 +1,7 @@
 #include "cluster/selftest/selftest_cluster.h"
 
 #include <filesystem>
+#include <sstream>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -11,12 +12,15 @@
 #include "app/stack_settings.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/apps/app_listing.h"
 #include "cluster/child.h"
 #include "cluster/console.h"
 #include "cluster/data_requests.h"
 #include "cluster/directory/new_cluster.h"
+#include "cluster/directory/values_file.h"
 #include "cluster/parameters.h"
 #include "cluster/secrets/certificates.h"
+#include "cluster/secrets/stored_key.h"
 #include "cluster/selftest/selftest_app.h"
 #include "cluster/states/leftovers.h"
 #include "cluster/wait.h"
@@ -45,6 +49,19 @@ CheckResult CommandRun::failure() const {
   RE2::GlobalReplace(&details, kRoutine, "");
   return {CheckResult::Outcome::kFailed, fmt::format("\"{}\" failed: {}", command, error),
           last_lines(details, kDetailLines, "")};
+}
+
+nlohmann::json CommandRun::json() const {
+  static const RE2 kStart(R"((?m)^(\{|\[$|\[\]$))");
+  re2::StringPiece start;
+  nlohmann::json value = nlohmann::json::object();
+  if (!RE2::PartialMatch(output, kStart, &start)) return value;
+  try {
+    std::istringstream(output.substr(static_cast<size_t>(start.data() - output.data()))) >> value;
+  } catch (const nlohmann::json::exception&) {
+    return nlohmann::json::object();
+  }
+  return value;
 }
 
 std::string selftest_name(const std::string& parent, Random& random) {
@@ -115,12 +132,24 @@ Status<> SelftestCluster::create_folder(Values values, const AgentArchives& agen
                               folder_));
   owns_folder_ = true;
   TRY(write_record());
-  TRY(host_.reporter.check(
-      write_cluster(host_.files, {directory(), values_.name, values_.region, {}, agents}).diagnostics));
-  const char* summary = "Cannot write the self-test's folder";
-  default_values_ = TRY(on_disk(summary, host_.files.read(directory() + "/" + kValuesFile)));
-  TRY(on_disk(summary, set_workers(1)));
-  return on_disk(summary, host_.files.write_atomic(folder_ + "/.gitignore", "*\n"));
+  const NewCluster cluster{directory(), values_.name, values_.region, {}, agents, first_values()};
+  TRY(host_.reporter.check(write_cluster(host_.files, cluster).diagnostics));
+  return on_disk("Cannot write the self-test's folder", host_.files.write_atomic(folder_ + "/.gitignore", "*\n"));
+}
+
+// The guide's values, with a domain that needs no delegation. Nothing waits for a reboot window, or outlasts `down`.
+std::map<std::string, std::string> SelftestCluster::first_values() const {
+  std::map<std::string, std::string> values = site_values({kGuideSelftestApp, kListedSelftestApp}, true);
+  values.insert({{"allowed_account_ids", "[" + lang::quoted_literal(backend_->account_id) + "]"},
+                 {"domain", lang::quoted_literal(kSelftestDomain)},
+                 {"dns_zone", R"("external")"},
+                 {"reboot_window", R"("")"},
+                 {"buckets_force_destroy", "true"},
+                 {"rds_backup_days", "1"},
+                 {"rds_deletion_protection", "false"},
+                 {"rds_skip_final_snapshot", "true"}});
+  if (!values_.profile.empty()) values["profile"] = lang::quoted_literal(values_.profile);
+  return values;
 }
 
 Status<> SelftestCluster::open_folder() {
@@ -153,26 +182,10 @@ Status<FileError> SelftestCluster::write(const std::string& name, const std::str
   return made ? host_.files.write_atomic(path, text) : made;
 }
 
-Status<FileError> SelftestCluster::set_workers(int count) {
-  return write(kValuesFile,
-               default_values_ +
-                   fmt::format("\nallowed_account_ids     = [{}]\n"
-                               "worker_size             = {{ min = 1, desired = {}, max = 2 }}\n"
-                               "domain                  = \"{}\"\n"
-                               "dns_zone                = \"external\"\n"
-                               "buckets_force_destroy   = true\n"
-                               "rds_backup_days         = 1\n"
-                               "rds_deletion_protection = false\n"
-                               "rds_skip_final_snapshot = true\n",
-                               lang::quoted_literal(backend_->account_id), count, kSelftestDomain) +
-                   (values_.profile.empty() ? "" : "profile = " + lang::quoted_literal(values_.profile) + "\n"));
-}
-
 Status<FileError> SelftestCluster::set_value(const std::string& name, const std::string& value) {
-  Result<std::string, FileError> text = host_.files.read(directory() + "/" + kValuesFile);
+  const Result<std::string, FileError> text = read(kValuesFile);
   if (!text) return Failure{text.error()};
-  RE2::Replace(&*text, "(?m)^" + name + " = .*\n", "");
-  return write(kValuesFile, fmt::format("{}{} = {}\n", *text, name, value));
+  return write(kValuesFile, with_value(*text, name, value));
 }
 
 CommandRun SelftestCluster::run(const std::vector<std::string>& arguments) {
@@ -228,9 +241,15 @@ std::optional<CheckResult> SelftestCluster::destroy() {
 
 // Deletes what `down` leaves, and waits until AWS lists nothing of the cluster.
 Status<> SelftestCluster::remove_rest() {
-  for (const std::string& name : {etcd_ca_parameter(values_.name), app::backup_key_parameter(values_.name),
-                                  app::secret_parameter(values_.name, kListedSelftestApp, app::kDatabaseSecret)})
+  std::vector<std::string> parameters = {etcd_ca_parameter(values_.name), app::backup_key_parameter(values_.name)};
+  for (const char* app : {kGuideSelftestApp, kListedSelftestApp})
+    parameters.push_back(app::secret_parameter(values_.name, app, app::kDatabaseSecret));
+  for (const std::string& name : parameters)
     TRY(as_step("Deleting the parameter " + name, host_.loop.run(remove_parameter(*backend_, name))));
+  if (TRY(as_step("Reading the key pair", host_.loop.run(read_key_pair(*backend_, values_.name))))) {
+    const nlohmann::json pair = {{"KeyName", values_.name}};
+    TRY(as_step("Deleting the key pair", host_.loop.run(backend_->client().call("ec2", "DeleteKeyPair", pair))));
+  }
   WaitOptions wait{.interval = kLeftoverPause, .timeout = kLeftoverTimeout};
   return wait_until(host_.loop, host_.reporter, wait, [&]() -> Result<Poll> {
     const auto left =

@@ -1,9 +1,12 @@
 // The cluster of a self-test: creates its folder, runs terrace commands on it, and removes it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+
+#include <nlohmann/json_fwd.hpp>
 
 #include "cluster/directory/agent_archives.h"
 #include "cluster/host.h"
@@ -19,6 +22,8 @@ struct CommandRun {
 
   // Returns a failed check with the command's first error, and the end of its output as details.
   CheckResult failure() const;
+  // Returns the first JSON object or list that begins a line of the output, or an empty object.
+  nlohmann::json json() const;
 };
 
 // Returns a name for the self-test's cluster. If possible, the name begins with `parent`, the cluster of the working
@@ -43,8 +48,7 @@ class SelftestCluster {
   // Read and write a file of the cluster's directory.
   Result<std::string, FileError> read(const std::string& name) { return host_.files.read(directory() + "/" + name); }
   Status<FileError> write(const std::string& name, const std::string& text);
-  Status<FileError> set_workers(int count);
-  // Sets a variable in cluster.tfvars. A later set_workers() drops it.
+  // Sets a variable in cluster.tfvars.
   Status<FileError> set_value(const std::string& name, const std::string& value);
   // Runs terrace in the cluster's directory. An interrupt is passed on to it.
   CommandRun run(const std::vector<std::string>& arguments);
@@ -57,6 +61,7 @@ class SelftestCluster {
   std::string bucket() const;  // the cloudinit bucket
 
  private:
+  std::map<std::string, std::string> first_values() const;
   Status<> lock();
   Status<> require_no_foreign_files() const;
   Status<> write_record();
@@ -70,7 +75,6 @@ class SelftestCluster {
   Values values_;
   bool owns_folder_ = false;  // decided under the lock
   bool has_changed_aws_ = false;
-  std::string default_values_;  // cluster.tfvars as `terrace new` writes it
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<aws::Backend> backend_;
 };

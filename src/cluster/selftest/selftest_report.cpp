@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include "base/encoding.h"
+#include "base/text.h"
 #include "cluster/console.h"
 
 namespace terrace::cluster {
@@ -34,15 +35,18 @@ const char* to_string(CheckResult::Outcome outcome) {
   return kNames[static_cast<int>(outcome)];
 }
 
-std::string selftest_report(const std::string& heading, const std::vector<CheckResult>& results) {
-  std::string lines, details;
+std::string selftest_report(const std::string& heading, const std::vector<CheckResult>& results,
+                            const std::vector<std::string>& unreached) {
+  std::string lines, details, untested;
   for (const CheckResult& each : results) {
-    lines += fmt::format("{:<9}{:<16}{:>5} s  {}\n", to_string(each.outcome), each.name, each.seconds, each.text);
+    (each.outcome == CheckResult::Outcome::kLeftOut ? untested : lines) +=
+        fmt::format("{:<9}{:<16}{:>5} s  {}\n", to_string(each.outcome), each.name, each.seconds, each.text);
     if (!each.details.empty())
       details +=
           fmt::format("\n{}:\n{}", each.name, last_lines(each.details, std::numeric_limits<std::size_t>::max(), "  "));
   }
-  return heading + "\n\n" + lines + details;
+  if (!unreached.empty()) untested += "The self-test did not reach: " + joined(unreached) + "\n";
+  return heading + "\n\n" + lines + details + "\nNot tested:\n" + untested;
 }
 
 std::string redacted(std::string text, const std::vector<std::string>& literals) {

@@ -18,8 +18,10 @@ struct CheckResult {
 
 const char* to_string(CheckResult::Outcome outcome);  // "passed", "failed", "left out"
 
-// Returns one line for each check, then their details.
-std::string selftest_report(const std::string& heading, const std::vector<CheckResult>& results);
+// Returns one line for each check that has run, then the details, then what was not tested. `unreached` are the names
+// of the checks that have no result yet.
+std::string selftest_report(const std::string& heading, const std::vector<CheckResult>& results,
+                            const std::vector<std::string>& unreached);
 
 // Replaces possible secrets and anything that identifies an account or a person: account and key IDs, the names of
 // users and sessions in ARNs, e-mail and public IPv4 addresses, PEM blocks, long tokens, and each of `literals`.

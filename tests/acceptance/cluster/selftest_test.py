@@ -23,6 +23,7 @@ class Selftest(cluster.AppliedCase):
     def assert_nothing_is_left(self) -> None:
         self.assertEqual(world.inventory(self.moto.endpoint), self.before)
         self.assertEqual(world.session(self.moto.endpoint)("ssm").describe_parameters()["Parameters"], [])
+        self.assertEqual(world.session(self.moto.endpoint)("ec2").describe_key_pairs()["KeyPairs"], [])
         self.assertFalse(self.folder.exists())
 
     def test_a_failed_check_is_named_and_everything_is_removed(self) -> None:

@@ -1,6 +1,9 @@
 #include "cluster/selftest/selftest_report.h"
 
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "cluster/selftest/selftest_cluster.h"
 
 namespace terrace::cluster {
 namespace {
@@ -21,6 +24,27 @@ TEST(SelftestReport, IdentitiesAndSecretsAreRedacted) {
       {"i-0a123456789012bcd", "i-0a123456789012bcd"},
   };
   for (const auto& [text, expected] : cases) EXPECT_EQ(redacted(text, {"s3(r+t", ""}), expected);
+}
+
+TEST(SelftestReport, ItEndsWithWhatWasNotTested) {
+  using Outcome = CheckResult::Outcome;
+  const std::string report = selftest_report(
+      "", {{Outcome::kLeftOut, "", "", "skipped"}, {Outcome::kFailed, "", "output\n", "broken"}}, {"unreached"});
+  EXPECT_LT(report.find("broken"), report.find("output"));
+  EXPECT_LT(report.find("output"), report.find("skipped"));
+  EXPECT_TRUE(report.ends_with("unreached\n"));
+}
+
+TEST(SelftestReport, ACommandsJsonIsFoundAmongItsOtherLines) {
+  const auto json_in = [](const std::string& output) { return CommandRun{0, "", output}.json().dump(); };
+  for (const std::string before : {"", "[1m2s] Waiting\n", "Warning: a {brace}\n"}) {
+    for (const std::string after : {"", "Warning: late\n"}) {
+      EXPECT_EQ(json_in(before + "{\n  \"a\": 1\n}\n" + after), R"({"a":1})");
+      EXPECT_EQ(json_in(before + "[\n  1\n]\n" + after), "[1]");
+      EXPECT_EQ(json_in(before + "{\"cut\": \n" + after), "{}");
+      EXPECT_EQ(json_in(before + after), "{}");
+    }
+  }
 }
 
 }  // namespace

@@ -120,13 +120,7 @@ Status<> NewSite::complete(std::string& region) {
 }
 
 Result<std::map<std::string, std::string>> NewSite::values(const std::string& region) {
-  const bool has_database = database_.value_or(false);
-  std::map<std::string, std::string> values = {{"optional_stacks", "[]"},
-                                               {"rds_engines", has_database ? R"(["postgres"])" : "[]"}};
-  std::vector<std::string> entries;
-  for (const std::string& app : apps_) entries.push_back(cluster::listing_entry(app, has_database));
-  if (!entries.empty()) values["applications"] = "{ " + joined(entries) + " }";
-
+  std::map<std::string, std::string> values = cluster::site_values(apps_, database_.value_or(false));
   AwsAccess access(context_);
   const Checked<std::shared_ptr<aws::Backend>> opened = context_.loop.run(access.pool.open({{"region", region}}));
   aws::Backend* backend = opened.diagnostics.has_errors() ? nullptr : opened.value.get();

@@ -60,14 +60,16 @@ class Selftest {
       return 1;
     }
     SelftestChecks checks(parent_, cluster_, options_.image, options_.timeout);
+    for (const SelftestChecks::Check& check : checks.checks()) unreached_.emplace_back(check.name);
     const bool may_begin = record("account", [&] { return checks.account(); });
-    if (!may_begin || !is_reported_ || !is_approved(checks.has_spare_node()) ||
-        !context_.check(cluster_.begin_changes())) {
+    if (!may_begin || !is_reported_ || !is_approved(checks) || !context_.check(cluster_.begin_changes())) {
       cluster_.remove();
       if (!may_begin && !cluster_.is_interrupted()) return summarize();
       return context_.fail("Self-test cancelled", "Nothing was created.");
     }
-    run_checks(checks);
+    for (const SelftestChecks::Check& check : checks.checks()) {
+      if (!cluster_.is_interrupted()) record(check.name, [&] { return checks.run(check); });
+    }
     if (!cluster_.is_interrupted()) record("remove", [&] { return cluster_.remove(); });
     for (CheckResult& each : checks.left_out()) {
       if (!cluster_.is_interrupted()) add(std::move(each));
@@ -116,8 +118,9 @@ class Selftest {
     return values;
   }
 
-  bool is_approved(bool has_spare_node) {
+  bool is_approved(const SelftestChecks& checks) {
     constexpr double kHoursOfAMonth = 730;
+    const bool has_spare_node = checks.has_spare_node();
     std::vector<std::string> priced = SelftestChecks::stacks();
     if (has_spare_node) priced.emplace_back("worker");
     cluster::Values values;
@@ -126,7 +129,7 @@ class Selftest {
     const std::string text = fmt::format(
         "The self-test creates the cluster {} in {}, account {}:\n"
         "  a VPC, buckets, IAM roles, a private DNS zone, alarms and an Instance Connect Endpoint\n"
-        "  an image repository and a log group\n"
+        "  two image repositories and two log groups\n"
         "  up to {} t3.micro nodes, two load balancers, and two db.t3.micro databases\n"
         "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",
@@ -140,20 +143,10 @@ class Selftest {
                   {"dollars_an_hour", dollars}});
       return true;
     }
+    for (const std::string& problem : checks.missing_programs())
+      parent_.reporter.caution(problem + ". The self-test leaves that part out.");
     context_.print("\n" + text + (options_.consent.auto_approve ? "\n" : ""));
     return options_.consent.ask(parent_.reporter, {"Self-test", "Do you want to run the self-test?"}).ok();
-  }
-
-  void run_checks(SelftestChecks& checks) {
-    std::string missing;  // the failed check that the later ones depend on
-    for (const SelftestChecks::Check& check : SelftestChecks::checks()) {
-      if (cluster_.is_interrupted()) return;
-      if (!missing.empty()) {
-        add({Outcome::kLeftOut, "Depends on the check " + missing, "", check.name});
-      } else if (!record(check.name, [&] { return (checks.*check.run)(); }) && check.is_needed) {
-        missing = check.name;
-      }
-    }
   }
 
   CheckResult timed(const char* name, const std::function<CheckResult()>& check) {
@@ -176,6 +169,7 @@ class Selftest {
   // Prints a result and rewrites the report, so that a killed self-test leaves a report, too.
   void add(CheckResult result) {
     show(result);
+    std::erase(unreached_, result.name);
     results_.push_back(std::move(result));
     const std::string heading = fmt::format("terrace {}: selftest in {}, {}{}", kBuild, cluster_.values().region,
                                             rfc3339(context_.clock.wall()),
@@ -185,7 +179,7 @@ class Selftest {
       if (const std::string& value = context_.environment.get(name); value.size() > 5) literals.push_back(value);
     }
     const Status<FileError> written = context_.files.write_atomic(
-        options_.report, cluster::redacted(cluster::selftest_report(heading, results_), literals));
+        options_.report, cluster::redacted(cluster::selftest_report(heading, results_, unreached_), literals));
     if (!written && is_reported_) context_.fail("Cannot write the report", written.error().message + ".");
     is_reported_ = written.ok();
   }
@@ -228,6 +222,7 @@ class Selftest {
       print_json({{"type", "summary"},
                   {"passed", is_passed},
                   {"failed", failed},
+                  {"left_out", names[Outcome::kLeftOut]},
                   {"removed", !cluster_.has_record()},
                   {"report", is_reported_ ? nlohmann::json(options_.report) : nullptr}});
     } else if (is_passed) {
@@ -247,7 +242,8 @@ class Selftest {
   ClusterAccess parent_;  // the cluster of the working directory, if there is one
   cluster::SelftestCluster cluster_;
   std::vector<CheckResult> results_;
-  bool is_reported_ = true;  // the report has all results so far
+  std::vector<std::string> unreached_;  // the checks without a result
+  bool is_reported_ = true;             // the report has all results so far
 };
 
 }  // namespace
@@ -256,8 +252,9 @@ int selftest_command(Context& context, const Arguments& arguments) {
   SelftestOptions options;
   Flags flags("selftest [options]",
               "Checks that terrace works in your AWS account. Shows what it will create and what that costs, and asks. "
-              "Then creates a small cluster with a unique name, deploys an application, writes to etcd, replaces "
-              "nodes, restores a snapshot, and removes everything. Writes a report without secrets or account IDs. In "
+              "Then creates a small cluster with a unique name, does what the guide does, reboots and replaces nodes, "
+              "restores etcd, and removes everything. The build needs Docker on this machine, and the import "
+              "restic. Writes a report without secrets or account IDs. In "
               "a cluster's directory it uses that cluster's region and profile, and does not touch the cluster.");
   flags.boolean("clean", &options.clean, "Remove what an interrupted or failed self-test has left, and nothing else.");
   options.consent.add_auto_approve(flags);
