@@ -300,6 +300,9 @@ CheckResult ClusterChecks::proxy() {
 CheckResult ClusterChecks::alarms() {
   if (auto failure = steps_.set_value("alarm_emails", "[\"nobody@selftest.invalid\"]")) return *failure;
   if (auto failure = up("alarms")) return *failure;
+  // It has the alarm for the database's storage.
+  if (auto failure = std::ranges::count(created_, "applications") > 0 ? up("applications") : std::nullopt)
+    return *failure;
   // Only an evaluation after this can make it OK.
   const std::string name = cluster_.values().name + "-quorum";
   Json params = {{"AlarmName", name}, {"StateValue", "INSUFFICIENT_DATA"}, {"StateReason", "The self-test waits."}};

@@ -81,14 +81,18 @@ std::optional<CheckResult> NodeChecks::wait_for_reboot(const std::string& worker
   const auto is_the_reboot = [&](const Json& event) {
     return text_at(event, "kind") == "reboot" && text_at(event, "subject") == worker;
   };
-  const auto is_stuck = [](const Json& problem) { return text_at(problem, "code") == "node_update_stuck"; };
   bool has_failed = false;
   const bool is_over = *steps_.poll("the reboot of " + worker, steps_.timeout(), [&] {
+    const Json status = steps_.cluster.run({"status", "-check", "-json"}).json();
+    for (const Json& problem : list_at(object_at(status, "health"), "problems")) {
+      const std::string code = text_at(problem, "code");
+      has_failed = has_failed || code == "node_update_stuck" || code == "updates_stopped";
+    }
+    if (has_failed) return true;
     const Json events = steps_.cluster.run({"events", "-json"}).json();
     const Json updates = steps_.cluster.run({"updates", "status", "-json"}).json();
-    has_failed = text_at(updates, "state") == "stopped" || std::ranges::any_of(list_at(updates, "problems"), is_stuck);
-    return has_failed || (std::ranges::any_of(list_at(events, "events"), is_the_reboot) &&
-                          text_at(updates, "state") == "on" && list_at(updates, "rebooting").empty());
+    return std::ranges::any_of(list_at(events, "events"), is_the_reboot) && text_at(updates, "state") == "on" &&
+           list_at(updates, "rebooting").empty();
   });
   if (is_over && !has_failed) return std::nullopt;
   return check_failed(is_over ? "The worker's reboot has failed"
@@ -109,7 +113,7 @@ CheckResult NodeChecks::reboot() {
     return *failure;
   }
   const std::string took = elapsed_text(std::chrono::seconds(steps_.now_s() - started_s));
-  const std::string logs = steps_.cluster.run({"apps", "logs", kHostApp}).output;
+  const std::string logs = steps_.cluster.run({"apps", "logs", kHostApp, "witness"}).output;
   const std::string details = logs + steps_.cluster.run({"events", "-tail=10"}).output;
   if (!RE2::PartialMatch(logs, R"(stopped: "empty": false, "leaving": "reboot")"))
     return check_failed("The worker has rebooted, but no task saw a drain", details);
