@@ -24,6 +24,9 @@ TEST(SelftestReport, IdentitiesAndSecretsAreRedacted) {
       {"i-0a123456789012bcd", "i-0a123456789012bcd"},
   };
   for (const auto& [text, expected] : cases) EXPECT_EQ(redacted(text, {"s3(r+t", ""}), expected);
+  // The self-test also passes the account as a literal.
+  for (const auto& [text, expected] : cases)
+    EXPECT_EQ(redacted(text, {"210987654321"}).find("ada"), std::string::npos) << text;
 }
 
 TEST(SelftestReport, ItEndsWithWhatWasNotTested) {

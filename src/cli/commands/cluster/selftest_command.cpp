@@ -215,7 +215,7 @@ class Selftest {
     const std::vector<std::string>& failed = names[Outcome::kFailed];
     const bool is_passed = failed.empty() && !cluster_.is_interrupted();
     const std::string counts = fmt::format("{} passed, {} failed, {} left out", names[Outcome::kPassed].size(),
-                                           failed.size(), names[Outcome::kLeftOut].size());
+                                           failed.size(), names[Outcome::kLeftOut].size() + unreached_.size());
     const std::string report =
         is_reported_ ? fmt::format(" The report {} has no secrets or account IDs.", options_.report) : "";
     if (options_.json) {
