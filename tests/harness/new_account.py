@@ -35,9 +35,14 @@ class NewAccount(lab.Lab):
 
     def become_operator(self) -> None:
         """Restricts shell() to the policy that `terrace permissions` prints in the current directory."""
+        paths = self.shell(f"terrace permissions -out={self.folder.name}/policy").split()
+        self.become_user([pathlib.Path(each) for each in paths])
+
+    def become_user(self, policies: list[pathlib.Path]) -> None:
+        """Restricts shell() to the policies in these files."""
         self.control("/late-answers?off")
         self.aws("iam create-user --user-name operator")
-        for path in map(pathlib.Path, self.shell(f"terrace permissions -out={self.folder.name}/policy").split()):
+        for path in policies:
             policy = self.aws(f"iam create-policy --policy-name {path.stem} --policy-document file://{path}")["Policy"]
             self.aws(f"iam attach-user-policy --user-name operator --policy-arn {policy['Arn']}")
         key = self.aws("iam create-access-key --user-name operator")["AccessKey"]

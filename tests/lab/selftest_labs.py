@@ -79,6 +79,22 @@ class Selftest(lab.LabCase):
         left_out = self.selftest(expect=0)["left out"]
         self.assertEqual(left_out - NEVER, {"build", "import", "copy", "replace-etcd", "two-workers"})
 
+    def test_a_database_server_that_is_denied_costs_only_the_checks_of_databases(self) -> None:
+        self.start()
+        statements = [
+            {"Effect": "Allow", "Action": "*", "Resource": "*"},
+            {"Effect": "Deny", "Action": "rds:CreateDBInstance", "Resource": "*"},
+        ]
+        policy = self.tools / "policy.json"
+        policy.write_text(json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        self.account.become_user([policy])
+        names = self.selftest(expect=1)
+        self.assertEqual(names["failed"], {"create"})
+        of_data = {"secret", "query", "import", "copy", "volume-backup", "trial", "volume-restore", "databases"}
+        self.assertEqual(
+            names["left out"] - NEVER, of_data | {"task-database", "task-backup", "replace-etcd", "two-workers"}
+        )
+
     def break_the_worker(self) -> None:
         until("a worker runs", lambda: self.account.nodes("worker"), 600)
         tools = self.account.directory / "nodes" / self.account.nodes("worker")["worker-1"]["id"] / "bin"

@@ -138,6 +138,7 @@ CheckResult ClusterChecks::account() {
 
 CheckResult ClusterChecks::create() {
   std::optional<CheckResult> failure = steps_.succeeds({"up", "-auto-approve", "-no-wait"});
+  has_all_stacks_ = !failure;
   for (const char* stack : {"vpc", "s3", "iam", "backups", "etcd", "worker", "route53", "rds", "applications"}) {
     if (!failure || cluster_.run({"plan", "-detailed-exitcode", stack}).code == 0) created_.emplace_back(stack);
   }
@@ -148,9 +149,12 @@ CheckResult ClusterChecks::create() {
 CheckResult ClusterChecks::healthy() {
   std::vector<Node> nodes;
   if (auto failure = steps_.wait_until_healthy()) return *failure;
+  has_formed_ = true;
   if (auto failure = steps_.read_nodes("etcd", nodes)) return *failure;
   const CommandRun check = cluster_.run({"status", "-check"});
-  if (check.code != 0 || nodes.empty()) return check_failed("\"terrace status -check\" finds a problem", check.output);
+  // `status` also reports what has failed in the check create.
+  if ((check.code != 0 && has_all_stacks_) || nodes.empty())
+    return check_failed("\"terrace status -check\" finds a problem", check.output);
   const CommandRun versions = cluster_.run({"updates", "status"});
   return check_passed(fmt::format("etcd, the worker and the swarm work {} after the first launch",
                                   elapsed_text(std::chrono::seconds(steps_.now_s() - nodes[0].launched_s))),

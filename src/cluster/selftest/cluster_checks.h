@@ -20,6 +20,8 @@ class ClusterChecks {
   CheckResult account();
   // Returns whether the vCPU quota allows a third node. Valid after account().
   bool has_spare_node() const { return has_spare_node_; }
+  // Returns whether etcd, the worker and the swarm have worked, whatever else healthy() has found.
+  bool has_formed() const { return has_formed_; }
   // Returns the stacks whose last `up` has succeeded.
   const std::vector<std::string>& created() const { return created_; }
 
@@ -68,6 +70,8 @@ class ClusterChecks {
   SelftestCluster& cluster_;
   SelftestApp app_;
   bool has_spare_node_ = false;
+  bool has_all_stacks_ = false;
+  bool has_formed_ = false;
   std::vector<std::string> created_;
   int64_t writes_ = 0;  // the probe's count of writes, as last seen
   int64_t writes_before_snapshot_ = 0;

@@ -30,7 +30,7 @@ std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
       {"create", of_cluster(&ClusterChecks::create)},
       {"health", of_cluster(&ClusterChecks::healthy), {}, {"worker"}},
       {"build", of_guide(&GuideChecks::build), {"health"}, {"applications"}},
-      {"secret", of_guide(&GuideChecks::secret), {"health"}, {"applications"}},
+      {"secret", of_guide(&GuideChecks::secret), {"health"}, {"applications", "rds"}},
       {"query", of_guide(&GuideChecks::query), {"health", "secret"}},
       {"import", of_guide(&GuideChecks::import), {"health", "secret"}},
       {"copy", of_guide(&GuideChecks::copy), {"health", "secret"}},
@@ -43,7 +43,7 @@ std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
       {"task-role", of_cluster(&ClusterChecks::task_role), {"health"}, {"applications"}},
       {"task-logs", of_cluster(&ClusterChecks::task_logs), {"health"}, {"applications"}},
       {"ecr", of_cluster(&ClusterChecks::ecr), {"health"}, {"applications"}},
-      {"task-database", of_cluster(&ClusterChecks::task_database), {"health"}, {"applications"}},
+      {"task-database", of_cluster(&ClusterChecks::task_database), {"health"}, {"applications", "rds"}},
       {"task-backup", of_cluster(&ClusterChecks::task_backup), {"health", "task-database"}},
       {"application", of_cluster(&ClusterChecks::application), {"health"}},
       {"etcd-write", of_cluster(&ClusterChecks::etcd_write), {"health", "application"}},
@@ -67,7 +67,8 @@ CheckResult SelftestChecks::run(const Check& check) {
   for (const std::string& need : check.needs) {
     if (need == "health" && !broken_by_.empty())
       return check_left_out("The cluster has not worked since the check " + broken_by_);
-    if (!passed_.contains(need)) return check_left_out("Depends on the check " + need);
+    const bool is_met = need == "health" ? cluster_.has_formed() : passed_.contains(need);
+    if (!is_met) return check_left_out("Depends on the check " + need);
   }
   for (const std::string& stack : check.stacks) {
     if (std::ranges::count(cluster_.created(), stack) == 0)

@@ -18,7 +18,7 @@ class SelftestChecks {
   struct Check {
     const char* name;
     std::function<CheckResult()> run;
-    std::vector<std::string> needs = {};   // the checks that must have passed
+    std::vector<std::string> needs = {};   // the checks that must have passed; for health, a cluster has formed
     std::vector<std::string> stacks = {};  // that must have been created
     bool is_disruptive = false;            // if it fails, the cluster may not work any more
   };

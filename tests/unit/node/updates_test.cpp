@@ -9,6 +9,7 @@
 #include "base/descriptor.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/try.h"
 #include "node/runtime/journal.h"
 #include "node/updates/name_lookup.h"
 #include "node/updates/reboot_trial.h"
