@@ -138,6 +138,37 @@ class BrokenDeploys(ShopRollbackCase):
         self.fail_with(["exits"], order="start-first", failure_action="rollback")
         # With this action Docker may stop all old tasks, so requests are lost.
         self.fail_once(order="start-first", failure_action="continue")
+        self.an_image_comes_before_the_stop()
+
+    def an_image_comes_before_the_stop(self) -> None:
+        workers = list(self.swarm.nodes("worker"))
+
+        def write(image: str, version: int) -> str:
+            one = {"image": "shop:1", "command": ["sleep", f"{version}000"], "stop_signal": "SIGKILL"}
+            one["deploy"] = {"update_config": {"monitor": "1s"}}
+            services = {"db": one | {"image": image, "volumes": ["data:/data"]}, "web": one}
+            return self.write_app("blog", {"services": services, "volumes": {"data": {}}})
+
+        def containers(name: str, *options: str) -> list[str]:
+            words = "ps", "-q", f"--filter=name={name}", *options
+            return sorted(one for each in workers for one in self.swarm.docker(each, *words).split())
+
+        self.terrace("apps", "deploy", write("shop:1", 1))
+        before = containers("blog_")
+        self.assertEqual(len(before), 2)
+        settings, expected = FAILURES["lacks its image"]
+        self.assertRegex(self.terrace("apps", "deploy", write(settings["image"], 2), expect=1), expected)
+        self.assertEqual(containers("blog_"), before, "no task was stopped")
+
+        for each in workers:  # no registry has it
+            self.swarm.docker(each, "tag", "shop:1", "shop:2")
+        for what, version in ("another image", 3), ("the same image", 4):
+            began = time.monotonic()
+            self.terrace("apps", "deploy", write("shop:2", version))
+            lab.note(f"deploy {what} that stops first", None, time.monotonic() - began)
+        self.assertIn("shop:2", self.swarm.docker(self.swarm.leader(), "service", "ls", "--filter=name=blog_db"))
+        self.assertNotIn("terrace-pull", self.swarm.docker(self.swarm.leader(), "service", "ls"))
+        until("no container of a pull is left", lambda: not containers("terrace-pull", "--all"))
 
 
 class DebiansVersions(ShopRollbackCase):

@@ -74,6 +74,22 @@ def deploy(image: str, order: str, version: int, replicas: int = 2) -> dict[str,
     }
 
 
+def pull(image: str) -> list[Any]:
+    """Returns how a task ends whose program does not exist."""
+    container = {"Image": image, "Command": ["/proc/terrace-pulls-this-image"]}
+    template = {"ContainerSpec": container, "RestartPolicy": {"Condition": "none"}}
+    spec = {"Name": "pull", "Labels": {"terrace.pull": "shop"}, "TaskTemplate": template}
+    own = call("POST", "/services/create", spec)[1]["ID"]
+
+    def errors() -> list[dict[str, Any]]:
+        ended = [each for each in call("GET", "/tasks")[1] if each["DesiredState"] == "shutdown"]
+        return [each["Status"] for each in ended if each["ServiceID"] == own]
+
+    (status,) = until("the pull ends", errors, 120)
+    call("DELETE", f"/services/{own}")
+    return [status["State"], status["Err"].partition(":")[0], container["Command"][0] in status["Err"]]
+
+
 def update_twice(kind: str, one: dict[str, Any]) -> list[int]:
     """The second request has an outdated version."""
     path = f"/{kind}/{one['ID']}/update?version={one['Version']['Index']}"
@@ -93,6 +109,7 @@ def main() -> None:
         seen[f"{order}: update"] = deploy("box:1", order, version, replicas=3)
         seen[f"{order}: missing image"] = deploy("bad:1", order, version, replicas=3)
         seen[f"{order}: back"] = deploy("box:1", order, version, replicas=3)
+    seen["pulls"] = [pull("box:1"), pull("bad:1")]
     seen["delete a secret in use"] = call("DELETE", f"/secrets/{listed['ID']}")[0]
     for path in f"/services/{service()['ID']}", f"/secrets/{listed['ID']}":
         seen[f"delete from {path.split('/')[1]} twice"] = [call("DELETE", path)[0] for _ in range(2)]

@@ -25,7 +25,7 @@ services:
     environment: {REGION: "${TERRACE_REGION}", COST: "5$$"}
     configs: [{source: page, target: /page}]
     secrets: [password, token]
-    deploy: {replicas: 2}
+    deploy: {replicas: 2, update_config: {order: start-first}}
   job:
     image: job:1
 configs:
@@ -117,7 +117,7 @@ class Order(AppsCase):
         compose = """services:
           db: {image: "db:1"}
           web: {image: "web:%d", depends_on: [db]}
-          proxy: {image: "proxy:%d", depends_on: [web]}
+          proxy: {image: "proxy:%d", depends_on: [web], deploy: {update_config: {order: start-first}}}
         """
         self.engine.digests.update({"db:1": "good", "web:1": "good", "web:2": "good", "proxy:1": "good"})
         self.engine.digests["proxy:2"] = "bad"
@@ -145,7 +145,10 @@ class History(AppsCase):
 
     def test_each_change_has_its_sender_and_outcome(self):
         self.until_published()
-        compose = "services: {web: {image: '%s'}, tick: {image: t, deploy: {labels: {terrace.schedule: '@yearly'}}}}"
+        compose = """services:
+          web: {image: '%s', deploy: {update_config: {order: start-first}}}
+          tick: {image: t, deploy: {labels: {terrace.schedule: '@yearly'}}}
+        """
         folder = self.app("blog", compose % "a:1")
         git = ["git", "-C", self.cluster.directory / folder, "-c", "user.name=a", "-c", "user.email=a@example.com"]
         for words in ["init", "-q"], ["add", "."], ["commit", "-qm", "first"]:

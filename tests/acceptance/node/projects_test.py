@@ -220,6 +220,7 @@ class Projects(unittest.TestCase):
         def deploy(code=0, **images):
             needs = {"web": "api", "api": "db"}
             services = {name: {"image": image} for name, image in images.items()}
+            services["db"]["deploy"] = {"update_config": {"order": "start-first"}}  # so its image is not pulled first
             for name, other in needs.items():
                 services[name]["depends_on"] = {other: {"condition": "service_healthy"}}
             self.engine.submitted.clear()

@@ -15,6 +15,7 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/writer_pause.h"
+#include "node/apps/runs/run_services.h"
 #include "node/runtime/image_sources.h"
 #include "records/node_condition.h"
 
@@ -26,7 +27,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kNoProgram = "/terrace-pulls-this-image";  // so that nothing of the image runs
 constexpr uint64_t kCheckedParts = 10;
 
 // A volume that a run creates gets the driver and the labels that its services would give it.
@@ -219,9 +219,7 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
     const auto found = std::ranges::find(services, step.service, &Service::name);
     if (found == services.end() && !pulls_dump_image(step))
       return fail_with(Error::kRefused, step.service + " no longer exists");
-    container = {{"Image", pulls_dump_image(step) ? access.image : (*found)->task.image},
-                 {"Command", Json::array({kNoProgram})},
-                 {"CapabilityDrop", Json::array({"ALL"})}};
+    container = pull_container(pulls_dump_image(step) ? access.image : (*found)->task.image);
   } else {
     container = script_container(view, book, job, std::move(access));
   }

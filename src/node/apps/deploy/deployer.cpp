@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/deploy/cleanup.h"
+#include "node/apps/deploy/image_pulls.h"
 #include "node/apps/runs/unfinished_runs.h"
 #include "node/runtime/background_task.h"
 
@@ -116,8 +117,18 @@ Task<void> Deployer::record_good_version(std::string app, std::string version) {
   if (marked.ok()) marked_[app] = version;
 }
 
+// Notes the pull as an obstacle. An attempt in each pass would keep the leader from its other work.
+bool Deployer::waits_for_pulls(const AppView& view, const AppStep& step) {
+  if (step.move != AppMove::kDeploy || view.record != step.next) return false;
+  const PullProgress progress = pull_progress(view.name, step.next, observed_.docker());
+  if (progress.needs_only_time()) errors_[view.name] = progress.waiting;
+  return progress.needs_only_time();
+}
+
 Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies) {
   if (is_busy_) co_return Status<>();
+  const Status<> removed = co_await remove_pulls(docker_, unwanted_pulls(observed_.records(), observed_.docker()));
+  warnings_.check("removing the services that have pulled images", removed);
   std::vector<std::string> names;
   for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
@@ -150,7 +161,7 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
     std::string good = step.next.good.version;
     if (good.empty() && view.record) good = view.record->good.version;
     co_await record_good_version(app, good);
-    if (step.move != AppMove::kNothing) co_return co_await start(app, std::move(step));
+    if (step.move != AppMove::kNothing && !waits_for_pulls(view, step)) co_return co_await start(app, std::move(step));
   }
   co_return Status<>();
 }
@@ -159,6 +170,7 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> he
 Task<Status<>> Deployer::start(std::string app, AppStep step) {
   const AppRecord record = step.next;
   const AppRecord* previous = observed_.record(app);
+  if (step.move != AppMove::kLookUp && previous != nullptr && previous->request != record.request) errors_.erase(app);
   if (step.move != AppMove::kLookUp && (previous == nullptr || *previous != record)) {
     const std::string reason = record.why.empty() ? "" : ": " + record.why;
     log_.write(LogLevel::kInfo,

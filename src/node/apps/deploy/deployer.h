@@ -44,6 +44,7 @@ class Deployer {
 
  private:
   Task<Result<std::string>> firing_alarm(std::string app);
+  bool waits_for_pulls(const AppView& view, const AppStep& step);
   Task<Status<>> start(std::string app, AppStep step);
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);

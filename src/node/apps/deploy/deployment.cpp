@@ -9,11 +9,13 @@
 #include "app/parameters.h"
 #include "app/registry/ecr_login.h"
 #include "app/versions/migrations.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/deploy/additions.h"
+#include "node/apps/deploy/image_pulls.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/registry/images.h"
 #include "node/apps/tasks/public_services.h"
@@ -180,6 +182,16 @@ Task<Status<>> AppDeployment::keep_running_images(std::string app, std::string v
   co_return co_await complete_version(parts_.store, app, version, std::move(**stored));
 }
 
+Task<Status<DeploymentError>> AppDeployment::pull_first(std::string app, const Loaded& loaded, AppRecord& record) {
+  const DockerView& docker = parts_.observed.docker();
+  std::vector<Json> pulls = needed_pulls(app, record, loaded.stored.version, loaded.composition, docker);
+  if (pulls.empty()) co_return Status<DeploymentError>();
+  Loop& loop = parts_.client.loop();
+  CO_TRY(co_await pull_images(loop, parts_.docker, app, record, std::move(pulls), loaded.logins, docker.nodes));
+  record.since = whole_seconds(loop.clock().wall());  // the services get their whole time to start
+  co_return Status<DeploymentError>();
+}
+
 Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string& app, const Loaded& loaded,
                                                               const DesiredApp& desired, const SecretVersions& secrets,
                                                               AppRecord& record) const {
@@ -241,6 +253,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   follow_secrets(record, std::move(*current), needs_database ? kDatabaseSecret : "");
   SecretVersions secrets = version.secrets;
   secrets.merge(record.secrets_in_use());
+  if (may_pull_first(desired, record, version)) CO_TRY(co_await pull_first(app, *loaded, record));
   const Status<RolloutRefusal> placed = co_await parts_.place(placement_request(app, composition, desired, record));
   if (!placed.ok())
     co_return Failure{

@@ -68,6 +68,8 @@ class AppDeployment {
   // Returns the versions that the application's services have, by name. One that can't be read is left out.
   Task<Result<std::map<std::string, ReadVersion>, DeploymentError>> read_versions(std::string app,
                                                                                   std::set<std::string> names);
+  // Succeeds once the nodes have the images of the services that stop first.
+  Task<Status<DeploymentError>> pull_first(std::string app, const Loaded& loaded, AppRecord& record);
   // Notes the rendering in the record. The first part also plans the record's migrations and waits.
   Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
                                                  const DesiredApp& desired, const SecretVersions& secrets,

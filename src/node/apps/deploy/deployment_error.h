@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "app/composition.h"
+#include "compose/source.h"
 
 namespace terrace::node {
 

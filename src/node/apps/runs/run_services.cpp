@@ -83,6 +83,14 @@ Json run_spec(const Run& run, const Service& service) {
           {"EndpointSpec", {{"Mode", "dnsrr"}}}};
 }
 
+// Docker mounts /proc over whatever the image has there.
+Json pull_container(const std::string& image) {
+  return {{"Image", image},
+          {"Command", Json::array({std::string("/proc") + kNoProgram})},
+          {"Init", false},
+          {"CapabilityDrop", Json::array({"ALL"})}};
+}
+
 std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
   std::map<std::string, RunTask> runs;
   std::map<std::string, RunTask*> by_id;

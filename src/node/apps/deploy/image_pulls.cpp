@@ -1,0 +1,202 @@
+#include "node/apps/deploy/image_pulls.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/json_fields.h"
+#include "compose/files.h"
+#include "docker/labels.h"
+#include "docker/placement.h"
+#include "node/apps/runs/run_services.h"
+#include "node/apps/tasks/task_causes.h"
+
+namespace terrace::node {
+
+namespace {
+
+using Json = nlohmann::json;
+
+constexpr const char* kPullLabel = "terrace.pull";                  // its rollout
+constexpr const char* kPullForLabel = "terrace.pull-for";           // a service that needs the image
+constexpr const char* kStackImageLabel = "com.docker.stack.image";  // as in the file; the spec has Docker's spelling
+// A small image needs no second pass. Other applications wait for this long.
+constexpr Duration kQuickPullTime = std::chrono::seconds(3);
+constexpr Duration kPullPollInterval = std::chrono::milliseconds(100);
+
+std::string rollout_name(const std::string& app, const AppRecord& record) {
+  return app + "/" + short_hash(record.request + " " + record.target.version);
+}
+
+// An application's own service may have any label.
+bool is_pull(const Service& service) {
+  return service.app.empty() && service.labels.contains(kPullLabel);
+}
+
+bool is_before_first_part(const AppRecord& record) {
+  return record.phase == AppPhase::kDeploying && record.is_requested && record.deploy.empty() && !record.waits;
+}
+
+bool stops_before_new_tasks(const std::string& name, const AppService& service, const Composition& composition,
+                            const Scales& scales) {
+  const Json& deploy = object_at(object_at(object_at(composition.document, "services"), name.c_str()), "deploy");
+  return text_at(object_at(deploy, "update_config"), "order") != "start-first" && !service.is_idle() &&
+         !service.is_job() && (scales.contains(name) ? scales.at(name) : service.replicas) > 0;
+}
+
+// Returns the ids of the nodes on which the service runs with another image.
+std::set<std::string> nodes_with_other_image(const Service& service, const std::string& image,
+                                             const DockerView& docker) {
+  const std::string& spelled = label_text(service.labels, kStackImageLabel) == image ? service.task.image : image;
+  std::set<std::string> ids;
+  for (const SwarmTask& task : docker.tasks) {
+    if (task.service_id == service.id && task.is_running() && task.spec.image != spelled) ids.insert(task.node_id);
+  }
+  return ids;
+}
+
+// The name has no underscore, so it is no application's.
+Json pull_spec(const Labels& labels, const std::string& image, const SwarmNode& node) {
+  return {{"Name", "terrace-pull-" + short_hash(fmt::format("{} {} {}", labels.at(kPullLabel), image, node.id))},
+          {"Labels", labels},
+          {"TaskTemplate",
+           {{"ContainerSpec", pull_container(image)},
+            {"RestartPolicy", {{"Condition", "none"}}},
+            {"Placement", {{"Constraints", Json::array({"node.id == " + node.id})}}}}},
+          {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
+          {"EndpointSpec", {{"Mode", "dnsrr"}}}};
+}
+
+void add_pull(const Service& pull, const SwarmNode& node, const DockerView& docker, PullProgress& progress) {
+  const std::string service = label_text(pull.labels, kPullForLabel);
+  const auto task = std::ranges::find(docker.tasks, pull.id, &SwarmTask::service_id);
+  if (task != docker.tasks.end()) {
+    // Docker creates a container only from an image that the node has.
+    if (task->state == TaskState::kFailed && task->error.starts_with(kStartError)) return;
+    if (task->state == TaskState::kRejected) {
+      progress.failure =
+          fmt::format("{}: the node {} can't get its image: {}", service, node.display_name(), task->error);
+      return;
+    }
+    if (!task->should_run() || !task->may_still_run()) progress.lost.push_back(pull.id);
+  }
+  if (progress.waiting.empty())
+    progress.waiting = fmt::format("the node {} is pulling the image of {}", node.display_name(), service);
+}
+
+Task<Result<DockerView>> read_pulls(DockerEngine& engine, std::string rollout, std::vector<SwarmNode> nodes) {
+  const std::map<std::string, std::vector<std::string>> filters = {{"label", {kPullLabel + ("=" + rollout)}}};
+  std::string path = docker_path("/services", filters);
+  const DockerEngine::Response services = co_await engine.get(path);
+  if (!services.ok()) co_return Failure{services.error().message};
+  path = docker_path("/tasks", filters);
+  const DockerEngine::Response tasks = co_await engine.get(path);
+  if (!tasks.ok()) co_return Failure{tasks.error().message};
+  DockerView docker{parse_services(*services), parse_tasks(*tasks), std::move(nodes)};
+  explain_tasks(docker, {}, {});
+  co_return docker;
+}
+
+DeploymentError before_any_change(std::string why) {
+  return {.why = std::move(why), .is_unplaced = true};
+}
+
+}  // namespace
+
+bool may_pull_first(const DesiredApp& desired, const AppRecord& record, const AppVersion& version) {
+  // An older command does not say what it asks for.
+  const bool is_rollback = desired.change && desired.change->id == record.request ? desired.change->action == "rollback"
+                                                                                  : version.has_run.value_or(false);
+  const bool is_of_restore = desired.job == record.request;
+  return is_before_first_part(record) && record.target.version != record.good.version && !is_rollback && !is_of_restore;
+}
+
+std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, const AppVersion& version,
+                               const Composition& composition, const DockerView& docker) {
+  const AppServices services = read_services(with_images(composition, version.images.value_or(PinnedImages())));
+  std::vector<Json> specs;
+  std::set<std::pair<std::string, std::string>> planned;  // images and nodes
+  for (const Service& service : docker.services) {
+    if (service.app != app || !services.contains(service.name)) continue;
+    const AppService& next = services.at(service.name);
+    if (!stops_before_new_tasks(service.name, next, composition, record.target.scales)) continue;
+    Labels labels = {{kPullLabel, rollout_name(app, record)}, {kPullForLabel, service.name}};
+    if (version.registry_errors.contains(service.name))
+      labels[kRegistryErrorLabel] = version.registry_errors.at(service.name);
+    const std::set<std::string> ids = nodes_with_other_image(service, next.image, docker);
+    for (const SwarmNode& node : docker.nodes) {
+      if (ids.contains(node.id) && node.is_schedulable() && satisfies(node, next.constraints) &&
+          planned.emplace(next.image, node.id).second)
+        specs.push_back(pull_spec(labels, next.image, node));
+    }
+  }
+  return specs;
+}
+
+PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker) {
+  PullProgress progress;
+  if (!is_before_first_part(record)) return progress;
+  const std::string rollout = rollout_name(app, record);
+  for (const Service& pull : docker.services) {
+    if (!is_pull(pull) || pull.labels.at(kPullLabel) != rollout) continue;
+    for (const SwarmNode& node : docker.nodes) {
+      if (node.is_schedulable() && allows(pull, node)) add_pull(pull, node, docker, progress);
+    }
+  }
+  return progress;
+}
+
+Task<Status<DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
+                                          std::vector<Json> specs, Logins logins, std::vector<SwarmNode> nodes) {
+  constexpr int kBadRequest = 400;
+  const std::string rollout = rollout_name(app, record);
+  Result<DockerView> docker = co_await read_pulls(engine, rollout, nodes);
+  if (!docker.ok()) co_return Failure{retryable(docker.error().message)};
+  for (const Json& spec : specs) {
+    const Service pull = parse_service_spec(spec);
+    if (std::ranges::count(docker->services, pull.full_name, &Service::full_name) > 0) continue;
+    const std::string path = "/services/create", auth = registry_auth(logins, pull.task.image);
+    const DockerEngine::Response created = co_await engine.post(path, spec, auth);
+    if (created.ok()) continue;
+    std::string why = fmt::format("{}: {}", label_text(pull.labels, kPullForLabel), created.error().message);
+    co_return Failure{created.error().status == kBadRequest ? before_any_change(why) : retryable(why)};
+  }
+  const Duration deadline = loop.clock().monotonic() + kQuickPullTime;
+  PullProgress progress;
+  while (true) {
+    docker = co_await read_pulls(engine, rollout, nodes);
+    if (!docker.ok()) co_return Failure{retryable(docker.error().message)};
+    progress = pull_progress(app, record, *docker);
+    if (!progress.needs_only_time() || loop.clock().monotonic() >= deadline) break;
+    co_await loop.sleep(kPullPollInterval);
+  }
+  if (!progress.failure.empty()) co_return Failure{before_any_change(progress.failure)};
+  if (progress.waiting.empty()) co_return Status<DeploymentError>();
+  const Status<> removed = co_await remove_pulls(engine, progress.lost);  // the next attempt creates them again
+  co_return Failure{retryable(removed.ok() ? progress.waiting : removed.error().message)};
+}
+
+std::vector<std::string> unwanted_pulls(const AppRecords& records, const DockerView& docker) {
+  std::set<std::string> wanted;
+  for (const auto& [app, record] : records) {
+    if (is_before_first_part(record)) wanted.insert(rollout_name(app, record));
+  }
+  std::vector<std::string> ids;
+  for (const Service& service : docker.services) {
+    if (is_pull(service) && !wanted.contains(service.labels.at(kPullLabel))) ids.push_back(service.id);
+  }
+  return ids;
+}
+
+Task<Status<>> remove_pulls(DockerEngine& engine, std::vector<std::string> ids) {
+  for (const std::string& id : ids) {
+    const std::string path = "/services/" + id;
+    const DockerEngine::Response removed = co_await engine.erase(path);
+    if (!removed.ok()) co_return Failure{removed.error().message};
+  }
+  co_return Status<>();
+}
+
+}  // namespace terrace::node

@@ -1,0 +1,46 @@
+// Brings a deploy's images to the nodes before it changes a service, because Docker stops an old task before it pulls
+// the image of the new one (moby#24447). A pull is a service of its own, whose task can't start. Docker has all of its
+// state, so a new leader goes on with it.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "app/composition.h"
+#include "app/registry/logins.h"
+#include "base/loop.h"
+#include "docker/docker_view.h"
+#include "node/apps/deploy/deployment_error.h"
+#include "node/swarm/docker_engine.h"
+#include "records/apps.h"
+
+namespace terrace::node {
+
+// Returns whether the rollout is a deploy that has yet to change a service. No kind of rollback is one.
+bool may_pull_first(const DesiredApp& desired, const AppRecord& record, const AppVersion& version);
+
+// Returns the specs of the pulls: one for each node and new image of the running tasks that stop first.
+std::vector<nlohmann::json> needed_pulls(const std::string& app, const AppRecord& record, const AppVersion& version,
+                                         const Composition& composition, const DockerView& docker);
+
+// A pull does not count while its node takes no tasks.
+struct PullProgress {
+  std::string waiting = {};            // for which pull; empty if all have ended
+  std::string failure = {};            // why a node lacks its image
+  std::vector<std::string> lost = {};  // the ids of the pulls that have ended without a result
+
+  bool needs_only_time() const { return !waiting.empty() && failure.empty() && lost.empty(); }
+};
+PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker);
+
+// Creates the pulls that Docker lacks, and waits a moment for them. The error is retryable while one goes on.
+Task<Status<DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
+                                          std::vector<nlohmann::json> specs, Logins logins,
+                                          std::vector<SwarmNode> nodes);
+
+// Returns the ids of the pulls that no rollout waits for.
+std::vector<std::string> unwanted_pulls(const AppRecords& records, const DockerView& docker);
+Task<Status<>> remove_pulls(DockerEngine& engine, std::vector<std::string> ids);
+
+}  // namespace terrace::node
