@@ -91,8 +91,9 @@ class AddressChecks {
       std::string fault = fault_of_port(service, ports, port);
       if (fault.empty() && redirects && port == plain)
         fault = fmt::format(
-            "but {0} seems to do HTTPS itself. If that port redirects to https://, requests loop for ever. Put the "
-            "label on the service behind {0}. Or make {0} serve plain HTTP without a redirect{1}",
+            "but {0} seems to do HTTPS itself. If that port redirects to https://, requests loop for ever. If {0} "
+            "is only a proxy, put the label on the service behind it. Otherwise make {0} serve plain HTTP without a "
+            "redirect{1}",
             name, ports.has_tls() ? ", and remove its port 443" : "");
       if (!fault.empty())
         project_.warnings.push_back(fmt::format("{} gets plain HTTP on port {}{}, {}.", name, port,

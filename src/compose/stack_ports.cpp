@@ -123,8 +123,9 @@ class PortTranslator {
     if (project_.https_proxies.contains(owner.first))
       return warn(fmt::format(
           "{0} publishes port {1}, which the internet can't reach, and seems to do HTTPS itself. The load balancer has "
-          "the certificate, and sends plain HTTP. For a public address, remove {0}, and add the label {2} under the "
-          "\"deploy\" of the service behind it. Or first make {0} serve plain HTTP without a redirect.",
+          "the certificate, and sends plain HTTP. If {0} is only a proxy, remove it, and add the label {2} under the "
+          "\"deploy\" of the service behind it. Otherwise give {0} that label, with a port that serves plain HTTP "
+          "without a redirect.",
           owner.first, published, kHttpsLabel));
     warn(
         fmt::format("{} publishes port {}, which the internet can't reach. For a public address, add the label {}: "

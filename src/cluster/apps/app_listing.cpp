@@ -206,7 +206,9 @@ std::string propose_public_label(const LocalApp& app, const std::string& domain)
       "  services:\n    {}:\n      deploy:\n        labels:\n          {}: \"{}.{}:{}\"",
       app.name,
       proxies.empty() ? ""
-                      : *proxies.begin() + " seems to do HTTPS itself, so the label belongs on the service behind it. ",
+                      : *proxies.begin() +
+                            " seems to do HTTPS itself. If it is only a proxy, the label belongs on the service "
+                            "behind it. ",
       best.service, compose::kHttpsLabel, app.name, domain, ports.empty() ? "PORT" : std::to_string(best.target));
 }
 

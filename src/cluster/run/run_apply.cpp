@@ -245,7 +245,10 @@ Task<bool> StacksRun::request_certificate(std::string name, StackRun& run) {
     checked = co_await await_dns(directory_, run.operation->session().state(), dns_timeout_);
   }
   tell(name, checked);
-  if (!checked.has_errors()) co_return co_await plan_again(name, run);
+  if (!checked.has_errors()) {
+    directory_.reporter.note("The stack https waits until ACM has issued the certificate. That can take 30 minutes.");
+    co_return co_await plan_again(name, run);
+  }
   run.outcome = counts_text(run) + ", the rest not started. ";
   run.outcome_errors = checked;
   co_return false;

@@ -52,7 +52,7 @@ std::string selftest_report(const std::string& heading, const std::vector<CheckR
 std::string redacted(std::string text, const std::vector<std::string>& literals) {
   static const std::pair<const RE2, const char*> kRules[] = {
       {R"((?s)-----BEGIN [A-Z ]+-----.*?(?:-----END [A-Z ]+-----|$))", "<PEM block>"},
-      {R"((arn:[\w-]+:(?:iam|sts)::[^:\s]*:(?:user|assumed-role|federated-user))/[\w+=,.@/-]+)", R"(\1/<name>)"},
+      {R"(\b(user|assumed-role)/[\w+=,.@/-]+)", R"(\1/<name>)"},
       {R"(\b(?:AKIA|ASIA|AIDA|AROA)[A-Z0-9]{12,}\b)", "<key id>"},
       {R"(SWMTKN-[\w-]+|[\w+/=-]{100,})", "<token>"},
       {R"([\w.+-]+@[\w.-]+)", "<user>"},

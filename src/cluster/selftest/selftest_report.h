@@ -24,7 +24,7 @@ std::string selftest_report(const std::string& heading, const std::vector<CheckR
                             const std::vector<std::string>& unreached);
 
 // Replaces possible secrets and anything that identifies an account or a person: account and key IDs, the names of
-// users and sessions in ARNs, e-mail and public IPv4 addresses, PEM blocks, long tokens, and each of `literals`.
+// users and sessions, e-mail and public IPv4 addresses, PEM blocks, long tokens, and each of `literals`.
 std::string redacted(std::string text, const std::vector<std::string>& literals);
 
 }  // namespace terrace::cluster

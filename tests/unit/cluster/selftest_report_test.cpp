@@ -14,6 +14,7 @@ TEST(SelftestReport, IdentitiesAndSecretsAreRedacted) {
       {"arn:aws:sts::210987654321:assumed-role/Admin/ada@example.com is",
        "arn:aws:sts::<account>:assumed-role/<name> is"},
       {"arn:aws-cn:iam::210987654321:user/ada", "arn:aws-cn:iam::<account>:user/<name>"},
+      {"succeeded  user/ada  federated-user/ada", "succeeded  user/<name>  federated-user/<name>"},
       {"key AKIAIOSFODNN7EXAMPLE.", "key <key id>."},
       {"locked by ada@tower since", "locked by <user> since"},
       {"203.0.113.7/32 and 10.10.1.5 and 172.32.0.1", "<address>/32 and 10.10.1.5 and <address>"},

@@ -304,6 +304,8 @@ TEST_F(Ledger, TheDataThatARestoreReplacedIsTheLastChoice) {
   EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop -lost");
   backups.erase(backups.begin());
   EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop damaged -lost");
+  backups[0].replaced = {{"shop_other"}};
+  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps restore shop damaged -lost");
 }
 
 TEST_F(Ledger, AReaderFollowsAFolderAndNoServiceLeavesOneUnasked) {

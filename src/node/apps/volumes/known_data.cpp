@@ -19,8 +19,8 @@ Obstacle unknown_backups(const std::string& volume) {
 Obstacle backed_up_data(const VolumeCopy& copy, const AppBackup& backup, const std::string& fate) {
   const bool is_own = backup.app == copy.app;
   const bool is_for_lost = is_own && copy.is_lost(), was_replaced = backup.was_replaced(copy.name);
-  // A restore takes such a backup only by its ID.
-  const bool needs_id = is_for_lost ? was_replaced : backup.kind == BackupKind::kBeforeRestore;
+  // Without its ID, a restore may pass such a backup over: it may have replaced another of the lost volumes.
+  const bool needs_id = backup.kind == BackupKind::kBeforeRestore;
   return {
       Obstacle::kMissingData,
       fmt::format("{} {}, and the backup {}{} has {}", copy.name, fate, backup.id, is_own ? "" : " of " + backup.app,
