@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
+#include "base/clock.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 
@@ -77,7 +78,8 @@ CheckResult NodeChecks::update_lookups() {
   return check_passed("The agent understands the worker's updater, and finds the partition for an update", answers);
 }
 
-std::optional<CheckResult> NodeChecks::wait_for_reboot(const std::string& worker) {
+std::optional<CheckResult> NodeChecks::wait_for_reboot(const std::string& worker, int64_t since_s) {
+  const std::string since = "-since=" + rfc3339(std::chrono::seconds(since_s));
   const auto is_the_reboot = [&](const Json& event) {
     return text_at(event, "kind") == "reboot" && text_at(event, "subject") == worker;
   };
@@ -89,7 +91,7 @@ std::optional<CheckResult> NodeChecks::wait_for_reboot(const std::string& worker
       has_failed = has_failed || code == "node_update_stuck" || code == "updates_stopped";
     }
     if (has_failed) return true;
-    const Json events = steps_.cluster.run({"events", "-json"}).json();
+    const Json events = steps_.cluster.run({"events", "-json", since}).json();
     const Json updates = steps_.cluster.run({"updates", "status", "-json"}).json();
     return std::ranges::any_of(list_at(events, "events"), is_the_reboot) && text_at(updates, "state") == "on" &&
            list_at(updates, "rebooting").empty();
@@ -108,7 +110,7 @@ CheckResult NodeChecks::reboot() {
   const int64_t started_s = steps_.now_s();
   // The drain may cut the output off, so only the reboot counts.
   const CommandRun request = steps_.run_task(kHostApp, "witness", ": >/host/run/reboot-required");
-  if (auto failure = wait_for_reboot(workers[0].id)) {
+  if (auto failure = wait_for_reboot(workers[0].id, started_s)) {
     failure->details = request.output + failure->details;
     return *failure;
   }

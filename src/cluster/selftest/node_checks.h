@@ -20,8 +20,8 @@ class NodeChecks {
  private:
   // Deploys a task that has the worker's network and its /run.
   std::optional<CheckResult> deploy_on_host();
-  // Waits until the worker has rebooted, works again, and has released the reboot lock.
-  std::optional<CheckResult> wait_for_reboot(const std::string& worker);
+  // Waits until the worker has rebooted since that time, works again, and has released the reboot lock.
+  std::optional<CheckResult> wait_for_reboot(const std::string& worker, int64_t since_s);
 
   SelftestSteps& steps_;
   std::string image_;

@@ -11,6 +11,7 @@ import world
 from polling import until
 
 PLACE = {"Bucket": f"{world.ACCOUNT}-harbor-cloudinit", "Key": "lock.json"}
+SNAPSHOT = "etcd/snapshots/2020-01-01T00-00-00Z.db"
 READS = re.compile("GET|HEAD|Get|List|Describe")
 # Each has something to change after edit_workers(). The manual's other commands with -auto-approve are listed below.
 CHANGES = [
@@ -70,7 +71,7 @@ class Lock(cluster.AppliedCase):
 
     def test_each_change_is_refused_while_another_run_has_it(self) -> None:
         self.edit_workers()
-        self.s3.put_object(Bucket=PLACE["Bucket"], Key="etcd/snapshots/2020-01-01T00-00-00Z.db", Body=world.ETCD_SNAPSHOT)
+        self.s3.put_object(Bucket=PLACE["Bucket"], Key=SNAPSHOT, Body=world.ETCD_SNAPSHOT)
         self.hold()
         for command in CHANGES:
             with self.subTest(command):
@@ -144,7 +145,7 @@ class Lock(cluster.AppliedCase):
         self.terrace("keys", "create")
         self.terrace("certs", "create")
         self.edit_workers()
-        self.s3.put_object(Bucket=PLACE["Bucket"], Key="etcd/snapshots/2020-01-01T00-00-00Z.db", Body=world.ETCD_SNAPSHOT)
+        self.s3.put_object(Bucket=PLACE["Bucket"], Key=SNAPSHOT, Body=world.ETCD_SNAPSHOT)
         asked = 0
         for command in CHANGES:
             self.s3.delete_object(**PLACE)
