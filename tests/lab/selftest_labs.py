@@ -41,9 +41,9 @@ class Selftest(lab.LabCase):
         path = f"{self.tools}:{data_scripts.PROGRAMS}:{pathlib.Path(lab.TERRACE).parent}:{os.environ['PATH']}"
         self.account.variables |= {"PATH": path, "DOCKER_CONFIG": str(source_shop.DOCKER_SETTINGS)}
 
-    def selftest(self, expect: int) -> dict[str, set[str]]:
+    def selftest(self, expect: int, timeout: str = "15m") -> dict[str, set[str]]:
         """Returns the checks' names by outcome."""
-        output = self.account.shell("terrace selftest -auto-approve -json", expect=None)
+        output = self.account.shell(f"terrace selftest -auto-approve -json -timeout={timeout}", expect=None)
         report = (self.account.cwd / "terrace-selftest.txt").read_text()
         print(report, flush=True)
         events = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
@@ -94,6 +94,21 @@ class Selftest(lab.LabCase):
         self.assertEqual(
             names["left out"] - NEVER, of_data | {"task-database", "task-backup", "replace-etcd", "two-workers"}
         )
+
+    def test_a_worker_that_stays_off_fails_one_check(self) -> None:
+        self.start()
+        report = self.account.cwd / "terrace-selftest.txt"
+
+        def switch_off() -> None:
+            until("the application runs", lambda: report.exists() and "passed   secret" in report.read_text(), 900)
+            self.account.run("kill", "-stay", "worker")
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            switched = pool.submit(switch_off)
+            names = self.selftest(expect=1, timeout="2m")
+        switched.result()
+        self.assertEqual(len(names["failed"]), 1)
+        self.assertLessEqual({"s3-conditions", "databases", "remove"}, names["passed"])
 
     def break_the_worker(self) -> None:
         until("a worker runs", lambda: self.account.nodes("worker"), 600)

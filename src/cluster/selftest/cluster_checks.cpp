@@ -355,7 +355,10 @@ CheckResult ClusterChecks::ecr() {
 
 CheckResult ClusterChecks::ssh_tunnel() {
   if (auto failure = steps_.set_value("ssh_tunnel", "true")) return *failure;
-  if (auto failure = up("etcd")) return *failure;
+  if (auto failure = up("etcd")) {
+    (void)steps_.set_value("ssh_tunnel", "false");  // later checks apply that stack, too
+    return *failure;
+  }
   return check_passed("An Instance Connect Endpoint was created at the first try");
 }
 

@@ -53,12 +53,12 @@ std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
       {"load-balancer", of_cluster(&ClusterChecks::load_balancer), {}, {"vpc"}},
       {"https", of_cluster(&ClusterChecks::https), {"health"}},
       {"databases", of_cluster(&ClusterChecks::databases), {}, {"rds"}},
-      {"reboot", of_node(&NodeChecks::reboot), {"health"}, {}, true},
-      {"replace-worker", replace_worker, {"health", "etcd-write"}, {}, true},
-      {"two-workers", of_cluster(&ClusterChecks::two_workers), {"health", "application"}, {}, true},
-      {"replace-etcd", of_cluster(&ClusterChecks::replace_etcd), {"health", "etcd-write"}, {}, true},
+      {"reboot", of_node(&NodeChecks::reboot), {"health"}},
+      {"replace-worker", replace_worker, {"health", "etcd-write"}},
+      {"two-workers", of_cluster(&ClusterChecks::two_workers), {"health", "application"}},
+      {"replace-etcd", of_cluster(&ClusterChecks::replace_etcd), {"health", "etcd-write"}},
       {"snapshot", of_cluster(&ClusterChecks::snapshot), {"health", "etcd-write"}},
-      {"restore", of_cluster(&ClusterChecks::restore), {"health", "snapshot"}, {}, true},
+      {"restore", of_cluster(&ClusterChecks::restore), {"health", "snapshot"}},
       {"second-plan", of_cluster(&ClusterChecks::second_plan), {}, {"vpc"}},
   };
 }
@@ -76,7 +76,9 @@ CheckResult SelftestChecks::run(const Check& check) {
   }
   CheckResult result = check.run();
   if (result.outcome == CheckResult::Outcome::kPassed) passed_.insert(check.name);
-  if (result.outcome == CheckResult::Outcome::kFailed && check.is_disruptive && steps_.wait_until_healthy())
+  // Otherwise each later check would wait for a broken cluster, and then get the blame.
+  const bool uses_cluster = std::ranges::count(check.needs, "health") > 0;
+  if (result.outcome == CheckResult::Outcome::kFailed && uses_cluster && steps_.wait_until_healthy())
     broken_by_ = check.name;
   return result;
 }

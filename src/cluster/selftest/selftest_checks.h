@@ -20,7 +20,6 @@ class SelftestChecks {
     std::function<CheckResult()> run;
     std::vector<std::string> needs = {};   // the checks that must have passed; for health, a cluster has formed
     std::vector<std::string> stacks = {};  // that must have been created
-    bool is_disruptive = false;            // if it fails, the cluster may not work any more
   };
 
   // `timeout` limits each wait for the cluster.

@@ -10,6 +10,7 @@
 #include "app/backups/backup_keys.h"
 #include "app/parameters.h"
 #include "app/stack_settings.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/apps/app_listing.h"
@@ -188,7 +189,7 @@ Status<FileError> SelftestCluster::set_value(const std::string& name, const std:
   return write(kValuesFile, with_value(*text, name, value));
 }
 
-CommandRun SelftestCluster::run(const std::vector<std::string>& arguments) {
+CommandRun SelftestCluster::run(const std::vector<std::string>& arguments, std::optional<Duration> limit) {
   CommandRun run{1, "terrace " + joined(arguments, " "), ""};
   if (is_interrupted()) return run;
   // Variables and options from the environment could point the command at another cluster.
@@ -201,11 +202,16 @@ CommandRun SelftestCluster::run(const std::vector<std::string>& arguments) {
   host_.reporter.progress(run.command);
   Child child;
   if (!child.start(words, variables)) return run;
+  const Duration started = host_.loop.clock().monotonic();
   bool was_interrupted = false;
   std::optional<int> code;
   while (!code) {
     pause(host_.loop, host_.reporter, kChildPoll);
-    if (is_interrupted() && !std::exchange(was_interrupted, true)) child.interrupt();
+    const bool is_overdue = limit && host_.loop.clock().monotonic() - started >= *limit;
+    if ((is_interrupted() || is_overdue) && !std::exchange(was_interrupted, true)) {
+      if (is_overdue) run.output += fmt::format("Error: It has not ended within {}\n", elapsed_text(*limit));
+      child.interrupt();
+    }
     std::deque<std::string> lines;
     code = child.read(lines, was_interrupted ? kInterruptedPollMs : 0);
     for (const std::string& line : lines) {

@@ -50,8 +50,8 @@ class SelftestCluster {
   Status<FileError> write(const std::string& name, const std::string& text);
   // Sets a variable in cluster.tfvars.
   Status<FileError> set_value(const std::string& name, const std::string& value);
-  // Runs terrace in the cluster's directory. An interrupt is passed on to it.
-  CommandRun run(const std::vector<std::string>& arguments);
+  // Runs terrace in the cluster's directory. An interrupt is passed on to it, and it gets one after `limit`.
+  CommandRun run(const std::vector<std::string>& arguments, std::optional<Duration> limit = std::nullopt);
   bool is_interrupted() const { return !host_.reporter.check_interrupt().ok(); }
 
   const Values& values() const { return values_; }

@@ -74,7 +74,7 @@ std::optional<CheckResult> SelftestSteps::read_nodes(const std::string& role, st
 }
 
 CommandRun SelftestSteps::run_task(const std::string& app, const std::string& service, const std::string& script) {
-  CommandRun run = cluster.run({"apps", "run", "-entrypoint=", app, service, "--", "sh", "-ec", script});
+  CommandRun run = cluster.run({"apps", "run", "-entrypoint=", app, service, "--", "sh", "-ec", script}, timeout_);
   run.command = fmt::format("terrace apps run {} {}", app, service);
   return run;
 }
