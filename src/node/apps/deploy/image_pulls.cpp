@@ -5,8 +5,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
-#include "base/json_fields.h"
 #include "compose/files.h"
 #include "docker/labels.h"
 #include "docker/placement.h"
@@ -39,11 +39,9 @@ bool is_before_first_part(const AppRecord& record) {
   return record.phase == AppPhase::kDeploying && record.is_requested && record.deploy.empty() && !record.waits;
 }
 
-bool stops_before_new_tasks(const std::string& name, const AppService& service, const Composition& composition,
-                            const Scales& scales) {
-  const Json& deploy = object_at(object_at(object_at(composition.document, "services"), name.c_str()), "deploy");
-  return text_at(object_at(deploy, "update_config"), "order") != "start-first" && !service.is_idle() &&
-         !service.is_job() && (scales.contains(name) ? scales.at(name) : service.replicas) > 0;
+bool stops_before_new_tasks(const std::string& name, const AppService& service, const Scales& scales) {
+  return !service.starts_first && !service.is_idle() && !service.is_job() &&
+         (scales.contains(name) ? scales.at(name) : service.replicas) > 0;
 }
 
 // Returns the ids of the nodes on which the service runs with another image.
@@ -121,7 +119,7 @@ std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, 
   for (const Service& service : docker.services) {
     if (service.app != app || !services.contains(service.name)) continue;
     const AppService& next = services.at(service.name);
-    if (!stops_before_new_tasks(service.name, next, composition, record.target.scales)) continue;
+    if (!stops_before_new_tasks(service.name, next, record.target.scales)) continue;
     Labels labels = {{kPullLabel, rollout_name(app, record)}, {kPullForLabel, service.name}};
     if (version.registry_errors.contains(service.name))
       labels[kRegistryErrorLabel] = version.registry_errors.at(service.name);
