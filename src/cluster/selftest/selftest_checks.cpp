@@ -76,10 +76,13 @@ CheckResult SelftestChecks::run(const Check& check) {
   }
   CheckResult result = check.run();
   if (result.outcome == CheckResult::Outcome::kPassed) passed_.insert(check.name);
-  // Otherwise each later check would wait for a broken cluster, and then get the blame.
-  const bool uses_cluster = std::ranges::count(check.needs, "health") > 0;
-  if (result.outcome == CheckResult::Outcome::kFailed && uses_cluster && steps_.wait_until_healthy())
+  if (result.outcome != CheckResult::Outcome::kFailed || std::ranges::count(check.needs, "health") == 0) return result;
+  // Each later check would wait for a broken cluster, and then get the blame.
+  if (const std::optional<CheckResult> broken = steps_.wait_until_healthy()) {
     broken_by_ = check.name;
+    result.text += ". The cluster has stopped working";
+    result.details += broken->details;
+  }
   return result;
 }
 
