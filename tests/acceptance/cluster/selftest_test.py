@@ -61,7 +61,7 @@ class Selftest(cluster.AppliedCase):
         self.assertRegex(
             output, r"(?s)creates the cluster harbor-st0\w+ .*about \$0\.\d\d an hour.*Nothing was created"
         )
-        self.assertRegex(output, "this directory lacks: .*elb-ci")
+        self.assertRegex(" ".join(output.split()), r"this directory lacks: [^.]*elb-ci")
         self.assert_nothing_is_left()
         self.moto.new_account(pending_verification=True)
         lines = self.terrace("selftest", "-auto-approve", "-json", expect=1).splitlines()
