@@ -48,8 +48,7 @@ CheckResult CommandRun::failure() const {
   if (!RE2::PartialMatch(output, kError, &error)) error = fmt::format("exit code {}", code);
   std::string details = output;
   RE2::GlobalReplace(&details, kRoutine, "");
-  return {CheckResult::Outcome::kFailed, fmt::format("\"{}\" failed: {}", command, error),
-          last_lines(details, kDetailLines, "")};
+  return check_failed(fmt::format("\"{}\" failed: {}", command, error), last_lines(details, kDetailLines, ""));
 }
 
 nlohmann::json CommandRun::json() const {
@@ -228,11 +227,10 @@ CommandRun SelftestCluster::run(const std::vector<std::string>& arguments, std::
 
 // Destroys the cluster. Returns the failure, or nullopt if AWS has nothing left of it.
 std::optional<CheckResult> SelftestCluster::destroy() {
-  const auto failed = [](std::string text) { return CheckResult{CheckResult::Outcome::kFailed, std::move(text)}; };
   // The folder may have been edited or hold another cluster's files. Never destroy that cluster.
   const Result<std::string, FileError> text = host_.files.read(directory() + "/" + kValuesFile);
   if (!text || text->find("\ncluster_name = " + lang::quoted_literal(values_.name)) == std::string::npos)
-    return failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
+    return check_failed(fmt::format("{} is not the directory of {}. Nothing was removed", directory(), values_.name));
   // The command of a killed self-test may still be saving its states.
   const std::vector<std::string> take_down = {"down", "-auto-approve", "-force", "-lock-timeout=15m",
                                               "all",  kBackupsStack};
@@ -242,7 +240,8 @@ std::optional<CheckResult> SelftestCluster::destroy() {
   if ((down.code != 0 || (left && !left->empty())) && run({"import", "all"}).code == 0) down = run(take_down);
   if (down.code != 0) return down.failure();
   const Status<> cleaned = remove_rest();
-  return cleaned.ok() ? std::nullopt : std::optional(failed(cleaned.error().message + ": " + cleaned.error().detail));
+  return cleaned.ok() ? std::nullopt
+                      : std::optional(check_failed(cleaned.error().message + ": " + cleaned.error().detail));
 }
 
 // Deletes what `down` leaves, and waits until AWS lists nothing of the cluster.
@@ -275,9 +274,9 @@ CheckResult SelftestCluster::remove() {
   for (const char* name : {"/.gitignore", kSelftestRecord, kSelftestLock, ""}) {
     if (!error) (void)host_.files.remove(folder_ + name);
   }
-  if (error) return {CheckResult::Outcome::kFailed, fmt::format("Cannot delete {}: {}", directory(), error.message())};
-  return {CheckResult::Outcome::kPassed,
-          had_objects ? fmt::format("AWS has nothing left of {}", values_.name) : "Nothing was created in AWS"};
+  if (error) return check_failed(fmt::format("Cannot delete {}: {}", directory(), error.message()));
+  return check_passed(had_objects ? fmt::format("AWS has nothing left of {}", values_.name)
+                                  : "Nothing was created in AWS");
 }
 
 }  // namespace terrace::cluster

@@ -1,6 +1,7 @@
 #include "cluster/selftest/selftest_report.h"
 
 #include <limits>
+#include <utility>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -29,6 +30,18 @@ std::string without_public_addresses(const std::string& text) {
 }
 
 }  // namespace
+
+CheckResult check_passed(std::string text, std::string details) {
+  return {CheckResult::Outcome::kPassed, std::move(text), std::move(details)};
+}
+
+CheckResult check_failed(std::string text, std::string details) {
+  return {CheckResult::Outcome::kFailed, std::move(text), std::move(details)};
+}
+
+CheckResult check_left_out(std::string why, std::string details) {
+  return {CheckResult::Outcome::kLeftOut, std::move(why), std::move(details)};
+}
 
 const char* to_string(CheckResult::Outcome outcome) {
   constexpr const char* kNames[] = {"passed", "failed", "left out"};

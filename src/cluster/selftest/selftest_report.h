@@ -16,6 +16,10 @@ struct CheckResult {
   int64_t seconds = 0;
 };
 
+CheckResult check_passed(std::string text, std::string details = {});
+CheckResult check_failed(std::string text, std::string details = {});
+CheckResult check_left_out(std::string why, std::string details = {});
+
 const char* to_string(CheckResult::Outcome outcome);  // "passed", "failed", "left out"
 
 // Returns one line for each check that has run, then the details, then what was not tested. `unreached` are the names

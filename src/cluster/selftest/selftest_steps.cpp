@@ -9,20 +9,8 @@
 
 namespace terrace::cluster {
 
-CheckResult check_passed(std::string text, std::string details) {
-  return {CheckResult::Outcome::kPassed, std::move(text), std::move(details)};
-}
-
-CheckResult check_failed(std::string text, std::string details) {
-  return {CheckResult::Outcome::kFailed, std::move(text), std::move(details)};
-}
-
 CheckResult check_failed(const aws::ApiError& error) {
   return check_failed(fmt::format("{} failed: {}", error.operation, error.code), aws::with_advice(error));
-}
-
-CheckResult check_left_out(std::string why, std::string details) {
-  return {CheckResult::Outcome::kLeftOut, std::move(why), std::move(details)};
 }
 
 SelftestSteps::SelftestSteps(const Host& own_host, SelftestCluster& own_cluster, Duration timeout)

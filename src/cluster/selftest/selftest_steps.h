@@ -11,10 +11,7 @@
 
 namespace terrace::cluster {
 
-CheckResult check_passed(std::string text, std::string details = {});
-CheckResult check_failed(std::string text, std::string details = {});
 CheckResult check_failed(const aws::ApiError& error);
-CheckResult check_left_out(std::string why, std::string details = {});
 
 class SelftestSteps {
  public:
