@@ -2,6 +2,7 @@
 strikes at any step, and the job is repeated. Even seeds live on btrfs. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
 
 import contextlib
+import mmap
 import os
 import pathlib
 import random
@@ -12,12 +13,14 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from collections.abc import Callable
 
 import data_scripts
 import missing
 from file_trees import Editor, acl_for, describe
+from polling import until
 
 RESTIC = (data_scripts.PROGRAMS / "restic").resolve()
 ROOM = 200 << 20
@@ -198,6 +201,26 @@ class Files(unittest.TestCase):
         life.home.script = 'find() { case $* in *-cmin*) return 1 ;; esac; command find "$@"; }\n' + life.home.script
         with self.assertRaisesRegex(AssertionError, "during the pause"):
             life.back_up()
+
+    def test_a_write_through_mmap_that_changes_no_time_is_saved_whatever_has_read_the_file_before(self) -> None:
+        """Only the first write to a page changes its file's time, until the page is on the disk. tmpfs has no disk."""
+        lives = []
+        for step in "warm-up", "save", "copy-out":
+            life = self.calm_life()
+            path = life.home.volume / "mapped"
+            path.write_bytes(b"0")
+            mapped = self.enterContext(mmap.mmap(self.enterContext(path.open("r+b")).fileno(), 0))
+            mapped[:] = b"1"
+            life.step(life.home, step, TAG="earlier", MAX_PAUSE="600", SINCE="")
+            mapped[:] = b"2"
+            lives.append((step, life, path))
+        written = path.stat().st_mtime
+        until("no draft takes the files for recent", lambda: time.time() > written + 3, 10)
+        for step, life, path in lives:
+            with self.subTest(step):
+                life.back_up()
+                life.restore()
+                self.assertEqual(path.read_bytes(), b"2")
 
     def assert_saved(self, life: Life) -> None:
         life.edit(5)

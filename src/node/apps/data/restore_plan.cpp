@@ -223,7 +223,7 @@ Status<> check_room(const DataView& view, const DataRequest& request, const Data
 }
 
 // Returns the steps that try, while the application still runs, what the later ones need: their nodes, their images,
-// the bucket and the snapshots. None makes a draft: the backup would trust it for a file that has kept its time.
+// the bucket and the snapshots.
 Result<DataSteps> plan_lookups(const DataView& view, const DataRequest& request, const DataSteps& later) {
   const AppBackup& source = request.source.value();
   const BackupPart any = source.parts.empty() ? source.database.value_or(BackupPart()) : source.parts.front();

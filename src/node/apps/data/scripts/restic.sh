@@ -53,9 +53,11 @@ draft() {
   SINCE=$(($(date +%s) - 2))
   sync -f /volumes/* # from here on, a write through mmap changes its file's time
   first_save draft /volumes 3
+  touch_recent_files 2>/dev/null || true # some vanish
 }
 
-# A file that has changed since the draft began may change again and keep its time. This makes restic read it.
+# A file that has changed since the draft began may change again and keep its time. This makes restic read it. So it
+# follows each copy after which the writers go on: the next one may belong to another run, with a later SINCE.
 touch_recent_files() {
   touch -d "@$SINCE" /tmp/since
   find /volumes -type f -newer /tmp/since -exec touch -c -a {} +
@@ -114,6 +116,7 @@ save_during_pause() {
   hold_pause
   echo resume
   paused_for=$(($(date +%s) - paused + 1))
+  touch_recent_files 2>/dev/null || true
   cat /tmp/saved
   [ "$status" = 0 ] || [ "$paused_for" -lt "$MAX_PAUSE" ] ||
     fail "the changed files take more than $MAX_PAUSE seconds to save. $remedy"
