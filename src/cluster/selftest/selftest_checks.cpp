@@ -19,6 +19,7 @@ std::vector<std::string> SelftestChecks::stacks() {
 
 // First the guide, then the node, and last what may break the cluster.
 std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
+  using enum Place;
   const auto of_cluster = [this](auto check) { return std::bind_front(check, &cluster_); };
   const auto of_guide = [this](auto check) { return std::bind_front(check, &guide_); };
   const auto of_node = [this](auto check) { return std::bind_front(check, &node_); };
@@ -27,48 +28,49 @@ std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
     return failure ? *failure : cluster_.replace_worker();
   };
   return {
-      {"create", of_cluster(&ClusterChecks::create)},
-      {"health", of_cluster(&ClusterChecks::healthy), {}, {"worker"}},
-      {"build", of_guide(&GuideChecks::build), {"health"}, {"applications"}},
-      {"secret", of_guide(&GuideChecks::secret), {"health"}, {"applications", "rds"}},
-      {"query", of_guide(&GuideChecks::query), {"health", "secret"}},
-      {"import", of_guide(&GuideChecks::import), {"health", "secret"}},
-      {"copy", of_guide(&GuideChecks::copy), {"health", "secret"}},
-      {"volume-backup", of_guide(&GuideChecks::backup), {"health", "secret"}},
-      {"trial", of_guide(&GuideChecks::trial), {"health", "volume-backup"}},
-      {"volume-restore", of_guide(&GuideChecks::restore), {"health", "volume-backup"}},
-      {"virtual-address", of_node(&NodeChecks::virtual_address), {"health"}},
-      {"update-lookups", of_node(&NodeChecks::update_lookups), {"health"}},
-      {"s3-conditions", of_cluster(&ClusterChecks::conditional_write), {}, {"s3"}},
-      {"task-role", of_cluster(&ClusterChecks::task_role), {"health"}, {"applications"}},
-      {"task-logs", of_cluster(&ClusterChecks::task_logs), {"health"}, {"applications"}},
-      {"ecr", of_cluster(&ClusterChecks::ecr), {"health"}, {"applications"}},
-      {"task-database", of_cluster(&ClusterChecks::task_database), {"health"}, {"applications", "rds"}},
-      {"task-backup", of_cluster(&ClusterChecks::task_backup), {"health", "task-database"}},
-      {"application", of_cluster(&ClusterChecks::application), {"health"}},
-      {"etcd-write", of_cluster(&ClusterChecks::etcd_write), {"health", "application"}},
-      {"proxy", of_cluster(&ClusterChecks::proxy), {"health", "application"}},
-      {"alarms", of_cluster(&ClusterChecks::alarms), {"health"}},
-      {"ssh-tunnel", of_cluster(&ClusterChecks::ssh_tunnel), {}, {"etcd"}},
-      {"load-balancer", of_cluster(&ClusterChecks::load_balancer), {}, {"vpc"}},
-      {"https", of_cluster(&ClusterChecks::https), {"health"}},
-      {"databases", of_cluster(&ClusterChecks::databases), {}, {"rds"}},
-      {"reboot", of_node(&NodeChecks::reboot), {"health"}},
-      {"replace-worker", replace_worker, {"health", "etcd-write"}},
-      {"two-workers", of_cluster(&ClusterChecks::two_workers), {"health", "application"}},
-      {"replace-etcd", of_cluster(&ClusterChecks::replace_etcd), {"health", "etcd-write"}},
-      {"snapshot", of_cluster(&ClusterChecks::snapshot), {"health", "etcd-write"}},
-      {"restore", of_cluster(&ClusterChecks::restore), {"health", "snapshot"}},
-      {"second-plan", of_cluster(&ClusterChecks::second_plan), {}, {"vpc"}},
+      {"create", of_cluster(&ClusterChecks::create), kAccount},
+      {"health", of_cluster(&ClusterChecks::healthy), kAccount, {}, {"worker"}},
+      {"build", of_guide(&GuideChecks::build), kNodes, {}, {"applications"}},
+      {"secret", of_guide(&GuideChecks::secret), kNodes, {}, {"applications", "rds"}},
+      {"query", of_guide(&GuideChecks::query), kNodes, {"secret"}},
+      {"import", of_guide(&GuideChecks::import), kNodes, {"secret"}},
+      {"copy", of_guide(&GuideChecks::copy), kNodes, {"secret"}},
+      {"volume-backup", of_guide(&GuideChecks::backup), kNodes, {"secret"}},
+      {"trial", of_guide(&GuideChecks::trial), kNodes, {"volume-backup"}},
+      {"volume-restore", of_guide(&GuideChecks::restore), kNodes, {"volume-backup"}},
+      {"virtual-address", of_node(&NodeChecks::virtual_address), kNodes},
+      {"update-lookups", of_node(&NodeChecks::update_lookups), kNodes},
+      {"s3-conditions", of_cluster(&ClusterChecks::conditional_write), kAccount, {}, {"s3"}},
+      {"task-role", of_cluster(&ClusterChecks::task_role), kNodes, {}, {"applications"}},
+      {"task-logs", of_cluster(&ClusterChecks::task_logs), kNodes, {}, {"applications"}},
+      {"ecr", of_cluster(&ClusterChecks::ecr), kNodes, {}, {"applications"}},
+      {"task-database", of_cluster(&ClusterChecks::task_database), kNodes, {}, {"applications", "rds"}},
+      {"task-backup", of_cluster(&ClusterChecks::task_backup), kNodes, {"task-database"}},
+      {"application", of_cluster(&ClusterChecks::application), kNodes},
+      {"etcd-write", of_cluster(&ClusterChecks::etcd_write), kNodes, {"application"}},
+      {"proxy", of_cluster(&ClusterChecks::proxy), kNodes, {"application"}},
+      {"alarms", of_cluster(&ClusterChecks::alarms), kNodes},
+      {"ssh-tunnel", of_cluster(&ClusterChecks::ssh_tunnel), kAccount, {}, {"etcd"}},
+      {"load-balancer", of_cluster(&ClusterChecks::load_balancer), kAccount, {}, {"vpc"}},
+      {"https", of_cluster(&ClusterChecks::https), kNodes},
+      {"databases", of_cluster(&ClusterChecks::databases), kAccount, {}, {"rds"}},
+      {"reboot", of_node(&NodeChecks::reboot), kNodes},
+      {"replace-worker", replace_worker, kNodes, {"etcd-write"}},
+      {"two-workers", of_cluster(&ClusterChecks::two_workers), kNodes, {"application"}},
+      {"replace-etcd", of_cluster(&ClusterChecks::replace_etcd), kNodes, {"etcd-write"}},
+      {"snapshot", of_cluster(&ClusterChecks::snapshot), kNodes, {"etcd-write"}},
+      {"restore", of_cluster(&ClusterChecks::restore), kNodes, {"snapshot"}},
+      {"second-plan", of_cluster(&ClusterChecks::second_plan), kAccount, {}, {"vpc"}},
   };
 }
 
 CheckResult SelftestChecks::run(const Check& check) {
+  if (check.place == Place::kNodes) {
+    if (!broken_by_.empty()) return check_left_out("The cluster has not worked since the check " + broken_by_);
+    if (!cluster_.has_formed()) return check_left_out("Depends on the check health");
+  }
   for (const std::string& need : check.needs) {
-    if (need == "health" && !broken_by_.empty())
-      return check_left_out("The cluster has not worked since the check " + broken_by_);
-    const bool is_met = need == "health" ? cluster_.has_formed() : passed_.contains(need);
-    if (!is_met) return check_left_out("Depends on the check " + need);
+    if (!passed_.contains(need)) return check_left_out("Depends on the check " + need);
   }
   for (const std::string& stack : check.stacks) {
     if (std::ranges::count(cluster_.created(), stack) == 0)
@@ -76,7 +78,7 @@ CheckResult SelftestChecks::run(const Check& check) {
   }
   CheckResult result = check.run();
   if (result.outcome == CheckResult::Outcome::kPassed) passed_.insert(check.name);
-  if (result.outcome != CheckResult::Outcome::kFailed || std::ranges::count(check.needs, "health") == 0) return result;
+  if (result.outcome != CheckResult::Outcome::kFailed || check.place != Place::kNodes) return result;
   // Each later check would wait for a broken cluster, and then get the blame.
   if (const std::optional<CheckResult> broken = steps_.wait_until_healthy()) {
     broken_by_ = check.name;

@@ -2,6 +2,7 @@
 // account can show.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <set>
 #include <string>
@@ -15,10 +16,14 @@ namespace terrace::cluster {
 
 class SelftestChecks {
  public:
+  // A check on the nodes needs a cluster that has formed, and that no earlier check has broken.
+  enum class Place : uint8_t { kAccount, kNodes };
+
   struct Check {
     const char* name;
     std::function<CheckResult()> run;
-    std::vector<std::string> needs = {};   // the checks that must have passed; for health, a cluster has formed
+    Place place;
+    std::vector<std::string> needs = {};   // the checks that must have passed
     std::vector<std::string> stacks = {};  // that must have been created
   };
 
