@@ -88,6 +88,16 @@ TEST(AppsCauses, AContainerTellsOfMemoryAndOfItsHealthCheck) {
   EXPECT_EQ(cause("[]"), "");
 }
 
+TEST(AppsCauses, ALongOutputOfAHealthCheckKeepsItsFirstAndLastWords) {
+  for (const size_t length : {10U, 389U, 390U, 391U, 4000U}) {
+    Json container;
+    container["State"]["Health"]["FailingStreak"] = 3;
+    container["State"]["Health"]["Log"][0]["Output"] = "first" + std::string(length, '.') + "last";
+    EXPECT_THAT(exit_cause(container), testing::AllOf(HasSubstr(": first"), testing::EndsWith("last")));
+    EXPECT_LT(exit_cause(container).size(), 500);
+  }
+}
+
 TEST(AppsCauses, AHealthCheckDuringTheStopHidesNoOutput) {
   for (const char* last : {"", "OCI runtime exec failed: cannot exec in a stopped container"}) {
     for (int retries = 1; retries <= 7; ++retries) {

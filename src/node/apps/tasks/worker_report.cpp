@@ -42,6 +42,13 @@ std::string failed_checks_output(const Json& checks, uint64_t streak, uint64_t r
   return last;
 }
 
+// Some programs print the cause first, and others after a trace of their calls.
+std::string both_ends(const std::string& output) {
+  constexpr size_t kHalf = kMaxCheckOutputBytes / 2;
+  if (output.size() <= kMaxCheckOutputBytes) return one_line(to_utf8(output));
+  return one_line(to_utf8(output.substr(0, kHalf) + " ... " + output.substr(output.size() - kHalf)));
+}
+
 // Docker does not record whether a container has ever been healthy. So this also holds if it had no time for that.
 bool has_failed_from_its_start(const Json& container, const Json& checks, uint64_t streak) {
   if (std::ranges::any_of(checks, [](const Json& each) { return each.value("ExitCode", Json(1)) == 0; })) return false;
@@ -191,8 +198,7 @@ std::string exit_cause(const Json& container) {
   if (checks.empty() || streak < retries) return {};
   const std::string output = failed_checks_output(checks, streak, retries);
   const std::string cause = output.empty() ? "unhealthy: its health check failed without output"
-                                           : "unhealthy: its health check printed: " +
-                                                 one_line(to_utf8(output.substr(0, kMaxCheckOutputBytes)));
+                                           : "unhealthy: its health check printed: " + both_ends(output);
   if (!has_failed_from_its_start(container, checks, streak)) return cause;
   const bool calls_own_name = output.find(kOwnAddress) != std::string::npos;
   return cause +
