@@ -172,11 +172,28 @@ class Restore {
       const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
       if (each.time <= backup_.time || std::ranges::none_of(each.volumes(), is_lost)) continue;
       const auto was_replaced = [&](const std::string& part) { return each.was_replaced(part); };
-      apps_.reporter.caution(fmt::format("The backup {} is newer, but {}. To restore it instead, name it.", each.id,
-                                         std::ranges::any_of(lost, was_replaced)
-                                             ? "may have data that a restore has replaced"
-                                             : "lacks a lost volume"));
+      apps_.reporter.caution(
+          std::ranges::any_of(lost, was_replaced)
+              ? later_restore_text(each)
+              : fmt::format("The backup {} is newer, but lacks a lost volume. To restore it instead, name it.",
+                            each.id));
     }
+  }
+
+  // `before` is the backup that a later restore has taken.
+  std::string later_restore_text(const AppBackup& before) const {
+    const std::vector<DataJobReport>& jobs = report_.data.value().jobs;
+    const auto job = std::ranges::find(jobs, before.id, &DataJobReport::backup);
+    const std::string source = job == jobs.end() ? "" : job->source;
+    const std::string newer = fmt::format("The backup {} has the data from just before it.", before.id);
+    const std::string when = age_text(before.time, whole_seconds(cluster_.aws_time()));
+    if (job != jobs.end() && !job->has_replaced)
+      return fmt::format("A restore failed {} ago, and replaced nothing. {} To restore that, name it.", when, newer);
+    if (source == backup_.id) return fmt::format("This backup was also restored {} ago. {}", when, newer);
+    return fmt::format(
+        "A restore, import or copy began {} ago, after this backup was taken. So this backup may bring back data that "
+        "you have replaced on purpose. {} To get its result again, answer no, and repeat that command{}.",
+        when, newer, source.empty() ? "" : ", whose backup was " + source);
   }
 
   Status<> check_target() const {

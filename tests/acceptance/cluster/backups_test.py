@@ -17,6 +17,7 @@ import cluster
 import world
 
 BUCKET = f"{world.ACCOUNT}-harbor-backups"
+RECORDS = f"{world.ACCOUNT}-harbor-cloudinit"
 SAMPLES = world.ROOT / "tests/fixtures/records"
 SAMPLE = json.loads((SAMPLES / "etcd-apps-jobs-ID.json").read_text())["source"]
 DENIED = 403, b"<ErrorResponse><Error><Code>AccessDenied</Code><Message>no</Message></Error></ErrorResponse>"
@@ -69,10 +70,11 @@ class Bucket(Case):
         self.terrace("down", "-auto-approve", "-force", "backups")
         self.assertEqual(self.buckets(), [])
 
-    def test_a_restore_that_is_repeated_at_once_is_requested_once(self) -> None:
+    def begin_with_backup(self) -> tuple[dict[str, Any], dict[str, Any]]:
+        """Returns the backup of the volume shop_data, and the report that the test is to store."""
         self.begin("backups")
         self.terrace("up", "-auto-approve", "worker")
-        s3, records = self.client("s3"), f"{world.ACCOUNT}-harbor-cloudinit"
+        s3 = self.client("s3")
         name = f"/harbor/backups/passwords/shop/{SAMPLE['key']}"
         self.client("ssm").put_parameter(Name=name, Value="imported", Type="SecureString")
         backup = {key: value for key, value in SAMPLE.items() if key != "database"}
@@ -83,20 +85,40 @@ class Bucket(Case):
         report["data"] = {"backups": True, "volumes": [volume], "jobs": []}
         compose = {"services": {"web": {"image": "shop:1", "volumes": ["data:/data"]}}, "volumes": {"data": {}}}
         version = {"files": {"compose.yaml": base64.b64encode(json.dumps(compose).encode()).decode()}}
-        s3.put_object(Bucket=records, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
+        s3.put_object(Bucket=RECORDS, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
+        return backup, report
+
+    def test_a_restore_of_a_lost_volume_names_the_backup_that_was_restored_since(self) -> None:
+        backup, report = self.begin_with_backup()
+        s3, source = self.client("s3"), "20261101-000000-0001"
+        before = {"id": "20261202-000000-4567", "kind": "before-restore", "time": "2026-12-02T00:00:00Z"}
+        before = backup | before | {"replaced": ["shop_data"]}
+        s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{before['id']}.json", Body=json.dumps(before))
+        report["features"] = ["volume_copies"]
+        report["data"]["volumes"][0]["lost"] = True
+        job = {"id": "4567", "kind": "restore", "app": "shop", "source": source, "backup": before["id"]}
+        for has_replaced in True, False:
+            report["data"]["jobs"] = [job | {"state": "failed", "replaced": has_replaced}]
+            s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
+            said = self.terrace("apps", "restore", "-lost", "shop", expect=1)  # nobody answers its question
+            self.assertEqual((before["id"] in said, source in said), (True, has_replaced), said)
+
+    def test_a_restore_that_is_repeated_at_once_is_requested_once(self) -> None:
+        _, report = self.begin_with_backup()
+        s3 = self.client("s3")
 
         def request(*options: str) -> str:
-            s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+            s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
             said = self.terrace("apps", "restore", "-auto-approve", "-detach", "-json", "shop", *options)
             return re.findall(r'"id": "(\w+)"', said)[0]
 
-        s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+        s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
         self.cluster.set("protect_data", "true")
         for wrong in "-into=", "-from=", "-node=", "-volume=", "", "-skip-backup", "-lost", "-database":
             self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", wrong, expect=1)
         unguarded = "apps", "restore", "-cluster=harbor", "-auto-approve", "-skip-backup", "-detach", "shop"
         self.assertIn("-allow-data-loss", self.terrace(*unguarded, expect=1))
-        self.assertNotIn("Contents", s3.list_objects_v2(Bucket=records, Prefix="etcd/apps/jobs/"))
+        self.assertNotIn("Contents", s3.list_objects_v2(Bucket=RECORDS, Prefix="etcd/apps/jobs/"))
 
         hour, ids = time.time() // 3600, {request(), request()}
         self.assertTrue(len(ids) == 1 or time.time() // 3600 != hour)
@@ -113,7 +135,7 @@ class Bucket(Case):
         # A load counts as replaced data, but can be cancelled until it commits.
         for final in {}, {"final": "It has committed."}:
             report["requests"] = [{"app": "shop", "id": job["id"], "type": "job", "kind": "restore"} | final]
-            s3.put_object(Bucket=records, Key="etcd/apps/status.json", Body=json.dumps(report))
+            s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
             said = self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", expect=1)
             self.assertEqual(f"terrace apps cancel shop {job['id']}" in said, not final, said)
 
