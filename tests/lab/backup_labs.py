@@ -2,7 +2,9 @@
 
 import itertools
 import json
+import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -438,20 +440,51 @@ class Trials(DatabaseCase):
 
 
 class HangingLoad(DatabaseCase):
-    def test_a_cancel_rolls_it_back(self) -> None:
-        self.begin_with_database()
-        self.deploy_with_secrets("database_url")
-        seconds = "CASE WHEN current_setting('application_name') = 'terrace-load' THEN 9999 END"
-        self.sql("CREATE TABLE orders AS SELECT 1 AS n")
-        self.sql(f"CREATE MATERIALIZED VIEW slow AS SELECT pg_sleep({seconds})::text")
-        self.back_up()
-        self.sql("UPDATE orders SET n = 2")
-        self.terrace("apps", "restore", "-auto-approve", "-detach", "shop")
-        sleeper = "pgrep", "-f", "^postgres: shop_. shop .*REFRESH"
-        until("the load hangs", lambda: subprocess.run(sleeper, capture_output=True).stdout, 300)
-        self.terrace("apps", "cancel", "shop")
+    def await_load(self, other_than: int = 0) -> int:
+        """Returns the ID of the server's process that hangs."""
+
+        def sleeper() -> int:
+            found = subprocess.run(["pgrep", "-f", "^postgres: shop_. shop .*REFRESH"], capture_output=True).stdout
+            return next((each for each in map(int, found.split()) if each != other_than), 0)
+
+        return until("the load hangs", sleeper, 300)
+
+    def fail_halfway(self, backup: str) -> str:
+        """The first load is lost, so it may have committed. The second one fails. Returns the command of status."""
+        self.terrace("apps", "restore", "-auto-approve", "-detach", "shop", backup)
+        first = self.await_load()
+        (worker,) = self.swarm.nodes("worker")
+        self.swarm.docker(worker, "kill", *self.swarm.docker(worker, "ps", "-q", "-f", "volume=/database").split())
+        os.kill(first, signal.SIGTERM)
+        os.kill(self.await_load(other_than=first), signal.SIGTERM)
+        until("the restore ends", lambda: all("ended" in each for each in self.as_json("apps", "volumes")["jobs"]), 120)
+        self.assertEqual(self.containers("shop_client"), {})
+        return str(self.problems()["app_stopped"]["command"])
+
+    def assert_runs_as_before(self) -> None:
         self.writers.until_written()
         self.assertEqual(self.sql("SELECT n FROM orders"), "2\n")
+        until("status has no warning", lambda: "app_stopped" not in self.problems(), 60)
+
+    def test_a_cancel_rolls_it_back_and_a_failure_halfway_starts_no_task(self) -> None:
+        self.begin_with_database()
+        self.deploy_with_secrets("database_url")
+        seconds = "CASE WHEN current_setting('application_name') = 'terrace-load' THEN (TABLE nap) END"
+        self.sql("CREATE TABLE orders AS SELECT 1 AS n; CREATE TABLE nap AS SELECT 9999 AS n")
+        self.sql(f"CREATE MATERIALIZED VIEW slow AS SELECT pg_sleep({seconds})::text")
+        backup, _ = self.back_up()
+        self.sql("UPDATE orders SET n = 2; UPDATE nap SET n = 0")
+        self.terrace("apps", "restore", "-auto-approve", "-detach", "shop")
+        self.await_load()
+        self.terrace("apps", "cancel", "shop")
+        self.assert_runs_as_before()
+
+        self.fail_halfway(backup)
+        self.deploy_with_secrets("database_url")
+        self.assert_runs_as_before()
+
+        self.terrace(*self.fail_halfway(backup).split()[1:], "-auto-approve")
+        self.assert_runs_as_before()
 
 
 class RestoredServer(DatabaseCase):

@@ -138,6 +138,7 @@ Task<void> Applications::change_applications(bool was_busy) {
   if (!was_busy && stacks_.is_current()) {
     std::set<std::string> held = data_.held_apps();
     held.merge(inbox_.deferred_apps());
+    held.merge(data_.half_restored_apps());  // or else the next password of its database would start it
     co_await run_stage("the applications", deployer_.reconcile(runs, std::move(held), proxies()));
   }
   if (!was_busy && !deployer_.is_busy()) {

@@ -123,7 +123,8 @@ void Life::remove(const std::string& app) {
 void Life::check_requests() {
   for (const docker::Service& service : swarm_.docker.services) {
     if (removed_.contains(service.app)) violated("the removal of " + service.app + " is undone");
-    if (service.labels.contains(docker::kStoppedLabel)) violated(service.full_name + " stays stopped");
+    if (service.labels.contains(docker::kStoppedLabel) && !node::left_stopped_apps(leader_.book).contains(service.app))
+      violated(service.full_name + " stays stopped");
   }
   for (const DataJob& job : leader_.book.jobs) {
     if (!job.cancelled_by.empty() && job.has_replaced) violated("a cancelled job has replaced data");

@@ -40,9 +40,7 @@ node::DataView ModelLeader::view() const {
 }
 
 const DataJob* ModelLeader::job_of(const std::string& app) const {
-  const auto found =
-      std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
-  return found == book.jobs.end() ? nullptr : &*found;
+  return node::active_job(book, app);
 }
 
 void ModelLeader::store(VolumeLedger next) {
@@ -308,9 +306,7 @@ void ModelLeader::take_steps() {
   for (const DataJob& job : book.jobs) requests.erase(job.id);
   node::follow_fills(book, ledger);
   for (const docker::Service& service : swarm_.docker.services) {
-    const DataJob* job = job_of(service.app);
-    if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(docker::kStoppedLabel)) continue;
-    if (const auto spec = node::spec_for_job(view(), job, service)) swarm_.put_service(*spec);
+    if (const auto spec = node::spec_for_job(view(), book, service)) swarm_.put_service(*spec);
   }
 }
 

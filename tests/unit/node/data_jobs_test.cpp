@@ -702,6 +702,74 @@ TEST(DataJobs, ALoadOutsideOfATransactionHasReplacedData) {
   }
 }
 
+// Does to the service what the leader does in each pass.
+void follow_book(DataWorld& world) {
+  Service& service = world.docker.services.at(0);
+  if (const std::optional<Json> spec = spec_for_job(world.view(), world.book, service))
+    service = parse_service({{"ID", service.id}, {"Spec", *spec}});
+}
+
+// Returns a world whose restore has failed at a step that replaces data, and that step's node is gone if `is_gone`.
+DataWorld after_failed_restore(DataStep::Kind kind, StepEffect effect, bool is_gone) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.run_until(kind, {{"1", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
+  follow_book(world);
+  DataJob& job = world.book.jobs.back();
+  const std::vector<SwarmNode> nodes = world.docker.nodes;
+  if (is_gone)
+    std::erase_if(world.docker.nodes, [&](const auto& node) { return node.instance == job.step().instance; });
+  while (job.is_active() && job.step().kind == kind) fail_step(world.view(), world.book, job, "it broke", effect);
+  world.docker.nodes = nodes;
+  while (job.is_active()) finish_step(world.view(), world.book, job, {});
+  follow_book(world);
+  return world;
+}
+
+TEST(DataJobs, NothingStartsOrIsSavedUnaskedWhileItsDataIsHalfReplaced) {
+  for (const auto& [kind, effect, is_gone] : {std::tuple(kLoad, StepEffect::kNone, false),
+                                              {kLoad, StepEffect::kPartial, false},
+                                              {kLoad, StepEffect::kUnknown, true},
+                                              {kSwap, StepEffect::kUnknown, true}}) {
+    DataWorld world = after_failed_restore(kind, effect, is_gone);
+    const bool is_half_replaced = effect != StepEffect::kNone;
+    const std::string undo = world.book.jobs.back().backup.id;
+    world.now += 3 * kDay;
+    begin_jobs(world.view(), {}, world.book);
+    follow_book(world);
+    EXPECT_EQ(world.docker.services.at(0).replicas == 0, is_half_replaced);
+    EXPECT_EQ(active_job(world.book, "shop") == nullptr, is_half_replaced);
+    AppsReport report;
+    AppReport& app = report.applications.emplace_back();
+    app.name = "shop";
+    ServiceView& service = app.services.emplace_back();
+    service.name = "db";
+    add_data_report(report, world.view(), world.book);
+    EXPECT_EQ(service.commands[warning_code::kStopped], is_half_replaced ? "terrace apps restore shop " + undo : "");
+  }
+}
+
+TEST(DataJobs, OnlyARestoreThatReplacesAllOfItsPartsOrADeployEndsTheStop) {
+  for (const DataStep::Kind broken : {kFetch, kLoad, kRedeploy, kOther}) {
+    DataWorld world = after_failed_restore(kLoad, StepEffect::kPartial, false);
+    const AppBackup undo = world.book.jobs.back().backup;
+    const std::map<std::string, DataRequest> requests = {
+        {"2", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = undo}}};
+    begin_jobs(world.view(), requests, world.book);
+    for (DataJob& job = world.book.jobs.back(); job.is_active(); follow_book(world)) {
+      if (job.step().kind == broken) {
+        fail_step(world.view(), world.book, job, "it broke");
+      } else {
+        finish_step(world.view(), world.book, job, world.take(job));
+      }
+    }
+    EXPECT_EQ(world.docker.services.at(0).replicas == 0, broken == kFetch || broken == kLoad) << to_string(broken);
+    world.docker.services = DataWorld(1).docker.services;  // as after a deploy
+    begin_jobs(world.view(), {}, world.book);
+    EXPECT_THAT(left_stopped_apps(world.book), IsEmpty());
+  }
+}
+
 TEST(DataJobs, OnlyTheFirstAttemptOfACopyTrustsTheOneBefore) {
   DataWorld world(1);
   DataJob job{.id = "1",

@@ -81,10 +81,23 @@ void note_restore(const DataView& view, DataBook& book, const DataJob& job) {
     history = {view.now, source->id, is_trial};
 }
 
+// Returns the job's stopped services, without those that a deploy has started or deleted.
+std::set<std::string> still_stopped(const DataView& view, const DataJob& job) {
+  std::set<std::string> names;
+  for (const Service* service : view.services_of(job.request.app)) {
+    if (service->labels.contains(kStoppedLabel) && job.stopped.contains(service->name)) names.insert(service->name);
+  }
+  return names;
+}
+
 void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.state = job.error.empty() ? DataJobState::kSucceeded : DataJobState::kFailed;
   job.holds = false;
-  job.stopped.clear();
+  job.stopped = still_stopped(view, job);
+  if (!job.has_replaced) job.stopped.clear();
+  if (!job.stopped.empty())
+    add_error(
+        job, job.request.app + " was left stopped until a restore succeeds. A deploy starts it with the data as it is");
   job.steps.clear();
   job.since = view.now;
   const bool is_cancelled = !job.cancelled_by.empty();
@@ -111,8 +124,13 @@ void go_on(const DataView& view, DataBook& book, DataJob& job) {
   if (++job.next >= job.steps.size()) return end_job(view, book, job);
   const DataStep& step = job.step();
   if (step.kind == Kind::kRecord && job.backup.is_partial() && !job.backup.has_data()) return end_job(view, book, job);
-  if (step.kind == Kind::kStart || step.kind == Kind::kRedeploy) job.stopped.clear();
-  if (step.kind == Kind::kRedeploy) job.holds = false;
+  if (step.kind == Kind::kStart) job.stopped.clear();
+  if (step.kind == Kind::kRedeploy) {
+    job.holds = false;
+    for (DataJob& each : book.jobs) {
+      if (each.request.app == job.request.app) each.stopped.clear();
+    }
+  }
   if (step.kind == Kind::kLoad || step.kind == Kind::kSwap) job.has_replaced = true;
   if (step.kind != Kind::kStop) return;
   const std::string& app = job.request.app;
@@ -344,8 +362,8 @@ void give_up(const DataView& view, DataBook& book, DataJob& job) {
   if (std::exchange(job.is_cancelling, false)) add_error(job, "it was cancelled by " + job.cancelled_by);
   job.steps.resize(job.next + 1);
   job.steps.insert(job.steps.end(), cleanup.begin(), cleanup.end());
-  if (kind != Kind::kSwap) job.stopped.clear();
-  job.holds = kind == Kind::kStart || kind == Kind::kSwap;
+  if (!job.has_replaced) job.stopped.clear();
+  job.holds = kind == Kind::kStart || kind == Kind::kSwap || !job.stopped.empty();
   go_on(view, book, job);
 }
 
@@ -458,10 +476,32 @@ bool concerns(const DataRequest& request, const std::string& app) {
   return request.app == app || (request.source && request.source->app == app);
 }
 
+const DataJob* active_job(const DataBook& book, const std::string& app) {
+  const auto found =
+      std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
+  return found == book.jobs.end() ? nullptr : &*found;
+}
+
+bool has_left_stopped(const DataJob& job) {
+  return !job.is_active() && !job.stopped.empty();
+}
+
+std::set<std::string> left_stopped_apps(const DataBook& book) {
+  std::set<std::string> apps;
+  for (const DataJob& job : book.jobs) {
+    if (has_left_stopped(job)) apps.insert(job.request.app);
+  }
+  return apps;
+}
+
 void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
                 const std::set<std::string>& deferred) {
+  for (DataJob& job : book.jobs) {
+    if (has_left_stopped(job)) job.stopped = still_stopped(view, job);
+  }
   std::erase_if(book.jobs, [&](const DataJob& job) {
-    return !job.is_active() && view.now - job.since >= (job.has_replaced ? kRestoreKeptSeconds : kJobKeptSeconds);
+    return !job.is_active() && !has_left_stopped(job) &&
+           view.now - job.since >= (job.has_replaced ? kRestoreKeptSeconds : kJobKeptSeconds);
   });
   follow_schedules(view, book);
   forget_obsolete_copies(view, book);
@@ -469,8 +509,10 @@ void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& bo
   begin_cleanups(view, book);
   // restic takes a good part of a small node.
   const size_t limit = 1 + view.docker.nodes.size() / kNodesPerAutomaticJob;
+  const std::set<std::string> half_replaced = left_stopped_apps(book);
   for (const auto& [app, state] : book.apps) {
     if (std::cmp_greater_equal(std::ranges::count_if(book.jobs, &DataJob::is_active), limit)) break;
+    if (half_replaced.contains(app)) continue;  // a backup of that data would be the next restore's default
     if (const std::optional<DataJobKind> kind = due_job(view, app, state); kind && !is_busy(book, app))
       add_automatic_job(view, book, *kind, app);
   }
@@ -569,7 +611,9 @@ void note_dead_run(DataBook& book, const Run& run) {
   runs.push_back(run.id);
 }
 
-std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service) {
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service) {
+  const DataJob* job = active_job(book, service.app);
+  if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(kStoppedLabel)) return std::nullopt;
   const uint64_t replicas = wanted_replicas(service);
   nlohmann::json spec = service.spec;
   if (job != nullptr && job->stopped.contains(service.name)) {
@@ -580,8 +624,9 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* 
     return spec;
   }
   // A deploy starts it after its migrations.
-  if (!service.labels.contains(kStoppedLabel) || (job != nullptr && job->step().kind == Kind::kRedeploy))
-    return std::nullopt;
+  const bool awaits_deploy =
+      (job != nullptr && job->step().kind == Kind::kRedeploy) || left_stopped_apps(book).contains(service.app);
+  if (!service.labels.contains(kStoppedLabel) || awaits_deploy) return std::nullopt;
   spec = held_spec(view.docker, view.ledger, service).value_or(spec);
   spec["Labels"].erase(kStoppedLabel);
   spec["Mode"]["Replicated"]["Replicas"] = replicas;

@@ -38,6 +38,14 @@ using DataRequests = std::map<std::string, DataRequest>;  // by ID
 // Returns whether a job needs the application's data or its backups. Two such jobs never run at once.
 bool concerns(const DataRequest& request, const std::string& app);
 
+// Returns null if the application has none.
+const DataJob* active_job(const DataBook& book, const std::string& app);
+
+// Returns whether a restore has failed with the data half replaced, and its services are still stopped. Only a later
+// restore or a requested deploy starts them: what they wrote would be lost with the undo.
+bool has_left_stopped(const DataJob& job);
+std::set<std::string> left_stopped_apps(const DataBook& book);
+
 // Begins the jobs that are due, and the requested ones in their order. The `deferred` ones wait for a deploy or a run.
 // Forgets what is over.
 void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
@@ -58,9 +66,8 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
 // Remembers a run whose exit code was seen, so that later runs may remove its lock.
 void note_dead_run(DataBook& book, const Run& run);
 
-// Returns the spec that stops a service for its application's job, or starts it again, if either is due. `job` may be
-// null.
-std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataJob* job, const Service& service);
+// Returns the spec that stops a service for its application's job, or starts it again, if either is due.
+std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service);
 
 // Returns whether the application's deploy lets the job hold it. The undo of a restore does not wait for the tasks.
 bool may_hold(const DataView& view, const DataBook& book, const DataJob& job);

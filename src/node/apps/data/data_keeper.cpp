@@ -17,16 +17,6 @@
 
 namespace terrace::node {
 
-namespace {
-
-const DataJob* active_job(const DataBook& book, const std::string& app) {
-  const auto found =
-      std::ranges::find_if(book.jobs, [&](const DataJob& job) { return job.is_active() && job.request.app == app; });
-  return found == book.jobs.end() ? nullptr : &*found;
-}
-
-}  // namespace
-
 DataView DataKeeper::view() const {
   return {parts_.volumes.view(), parts_.volumes.ledger(), parts_.stacks.settings()};
 }
@@ -60,6 +50,16 @@ std::set<std::string> DataKeeper::held_apps() const {
     if (service.labels.contains(kStoppedLabel)) held.insert(service.app);
   }
   return held;
+}
+
+std::set<std::string> DataKeeper::half_restored_apps() const {
+  std::set<std::string> apps = left_stopped_apps(book_.value());
+  std::erase_if(apps, [&](const std::string& app) {
+    const AppRecord* record = parts_.observed.record(app);
+    const DesiredApp* desired = parts_.desired.find(app);
+    return record == nullptr || desired == nullptr || record->request != desired->request || !has_ended(record->phase);
+  });
+  return apps;
 }
 
 Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
@@ -111,9 +111,7 @@ Task<Status<>> DataKeeper::write(DataBook next) {
 Task<Status<>> DataKeeper::stop_and_start_services() {
   Status<> all;
   for (const Service& service : parts_.observed.docker().services) {
-    const DataJob* job = active_job(book_.value(), service.app);
-    if (job == nullptr && !service.labels.contains(kStoppedLabel)) continue;
-    std::optional<nlohmann::json> spec = spec_for_job(view(), job, service);
+    std::optional<nlohmann::json> spec = spec_for_job(view(), book_.value(), service);
     if (!spec) continue;
     const Status<> updated = co_await update_service(parts_.docker, service, std::move(*spec));
     if (updated.ok()) parts_.hurry();

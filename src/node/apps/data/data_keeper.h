@@ -60,6 +60,7 @@ class DataKeeper final : public DataRuns {
 
   std::optional<std::vector<Run>> wanted_runs() const override;
   std::set<std::string> held_apps() const override;
+  std::set<std::string> half_restored_apps() const override;
   Task<Result<nlohmann::json>> spec_of(Run run) override;
 
  private:

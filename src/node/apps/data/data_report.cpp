@@ -73,6 +73,17 @@ void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) 
   report.doing += why;
 }
 
+void explain_left_stopped(AppReport& app, const DataJob& job, const DataJobReport& report) {
+  const std::string& undo = report.first_backup.empty() ? report.backup : report.first_backup;
+  for (ServiceView& service : app.services) {
+    if (!job.stopped.contains(service.name)) continue;
+    service.warnings[warning_code::kStopped] =
+        fmt::format("A restore has failed with the data half replaced. {}{}", job.error,
+                    undo.empty() ? "" : " The backup " + undo + " has the earlier data.");
+    service.commands[warning_code::kStopped] = "terrace apps restore " + app.name + (undo.empty() ? "" : " " + undo);
+  }
+}
+
 }  // namespace
 
 std::vector<VolumeReport> volume_reports(const DataView& view) {
@@ -105,11 +116,17 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
     if (!own.empty() && !own.back()->warnings.empty() && view.is_deployed(app))
       data.backup_warnings[app] = own.back()->warnings;
   }
+  const auto is_restoring = [&](const std::string& app) {
+    const DataJob* job = active_job(book, app);
+    return job != nullptr && !job->stopped.empty();
+  };
   for (const DataJob& job : book.jobs) {
     if (job.is_active() || !job.is_automatic || !job.cancelled_by.empty())
       data.jobs.push_back(job_report(job, data.jobs));
     const auto app = std::ranges::find(report.applications, job.request.app, &AppReport::name);
-    if (app != report.applications.end() && job.is_active()) explain_stopped(*app, job, data.jobs.back());
+    if (app == report.applications.end()) continue;
+    if (job.is_active()) explain_stopped(*app, job, data.jobs.back());
+    if (has_left_stopped(job) && !is_restoring(app->name)) explain_left_stopped(*app, job, data.jobs.back());
   }
 }
 

@@ -41,7 +41,7 @@ RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
                data.wanted_runs(),
                std::move(requests.deferred),
                std::move(requests.cancelled)};
-  const std::set<std::string> held = data.held_apps();
+  const std::set<std::string> held = data.held_apps(), half_restored = data.half_restored_apps();
   for (const auto& [name, record] : parts_.observed.records()) {
     if (record.phase == AppPhase::kRemoving) continue;
     RunApp& app = view.apps[name];
@@ -52,7 +52,8 @@ RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
         app.services[each.name] = {each.schedule, whole_seconds(each.timeout), each.retries};
     }
     app.is_settled = is_settled(record.phase, !app.services.empty()) && !held.contains(name);
-    app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version;
+    app.is_good =
+        app.is_settled && !app.services.empty() && record.good.version == app.version && !half_restored.contains(name);
     if (record.stage == AppStage::kMigrations) app.migrations = due_migrations(name, record, book());
   }
   return view;

@@ -11,7 +11,7 @@ partly_loaded=70 # kPartlyLoaded
 not_tried=71     # kNotTried
 archive=database.dump
 script=
-# An operator's dump is a folder, an archive, or SQL that terrace has prepared (cluster/apps/sql_dump.h).
+# An operator's dump is a folder, an archive, or SQL that terrace has prepared (cluster/transfer/sql_dump.h).
 if [ -n "${IMPORTS:-}" ]; then
   archive=import
   [ -e import/toc.dat ] || archive=import/dump.archive
