@@ -12,6 +12,7 @@ set(unity_group_bytes 170000)
 set(joined_folders
   "src/aws/types/(acm|cloudwatch|efs|kms|secretsmanager)" "src/aws/types/(dynamodb|rds|route53)"
   "src/cli(/run.*)?" "src/cli/commands/(apps|lab)"
+  "src/cluster/apps(/(data|project))?"
   "src/cluster/(account|nodes)" "src/cluster/(directory|etcd|names|secrets)" "src/cluster/(selftest|states|transfer)"
   "src/node/(boot|runtime)" "src/node/(database|proxy|repair|updates)"
   "src/node/apps(/(history|placement|registry))?" "src/node/apps/(deploy|runs|state)"

@@ -16,7 +16,7 @@ SUBFOLDERS = {
              "apps/state", "apps/history", "apps/registry", "apps/output", "apps/runs", "apps/deploy",
              "apps/placement", "apps/data", "apps/inbox", "apps", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
-                "nodes", "run", "apps", "transfer", "selftest"],
+                "nodes", "run", "apps/project", "apps", "apps/data", "transfer", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",
             "commands/cluster"],
 }

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
-#include "cluster/apps/app_choice.h"
 #include "cluster/apps/apps.h"
-#include "cluster/apps/folder.h"
+#include "cluster/apps/project/app_choice.h"
+#include "cluster/apps/project/folder.h"
 
 namespace terrace::cluster {
 

@@ -7,7 +7,7 @@
 
 #include "cluster/apps/app_name.h"
 #include "cluster/apps/apps.h"
-#include "cluster/apps/folder.h"
+#include "cluster/apps/project/folder.h"
 
 namespace terrace::cluster {
 

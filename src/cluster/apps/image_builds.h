@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "cluster/apps/buildx.h"
 #include "cluster/apps/deploy_plan.h"
+#include "cluster/apps/project/buildx.h"
 
 namespace terrace::cluster {
 

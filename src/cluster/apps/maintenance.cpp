@@ -4,7 +4,7 @@
 
 #include "base/age.h"
 #include "base/encoding.h"
-#include "cluster/apps/folder.h"
+#include "cluster/apps/project/folder.h"
 #include "cluster/health/health_nodes.h"
 #include "cluster/wait.h"
 

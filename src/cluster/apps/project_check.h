@@ -1,7 +1,7 @@
 // `terrace apps check`: those checks of a deploy that need no cluster.
 #pragma once
 
-#include "cluster/apps/folder.h"
+#include "cluster/apps/project/folder.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {

@@ -15,7 +15,7 @@
 #include "base/json_fields.h"
 #include "base/own_process.h"
 #include "base/text.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/transfer/credentials_endpoint.h"
 #include "records/bucket_store.h"
 #include "records/node_condition.h"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cluster/apps/restore_request.h"
+#include "cluster/apps/data/restore_request.h"
 
 namespace terrace::cluster {
 

@@ -1,5 +1,5 @@
 // Plays seeded deploys of several checkouts, by the commands of each release. acceptance/app_names has real folders.
-#include "cluster/apps/app_choice.h"
+#include "cluster/apps/project/app_choice.h"
 
 #include <map>
 #include <random>

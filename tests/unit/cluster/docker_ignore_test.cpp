@@ -1,5 +1,5 @@
 // The expected answers are those of moby/patternmatcher, with which BuildKit filters a context.
-#include "cluster/apps/docker_ignore.h"
+#include "cluster/apps/project/docker_ignore.h"
 
 #include <tuple>
 

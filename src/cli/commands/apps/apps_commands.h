@@ -6,9 +6,9 @@
 #include <string>
 #include "cli/run/cluster/cluster_access.h"
 #include "cluster/apps/app_listing.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
+#include "cluster/apps/data/restore_request.h"
 #include "cluster/apps/deploy.h"
-#include "cluster/apps/restore_request.h"
 
 namespace terrace::cli {
 

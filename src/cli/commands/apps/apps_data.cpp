@@ -10,10 +10,10 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/passphrase.h"
 #include "cli/views/table.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
+#include "cluster/apps/data/restore.h"
+#include "cluster/apps/data/volumes.h"
 #include "cluster/apps/request_wait.h"
-#include "cluster/apps/restore.h"
-#include "cluster/apps/volumes.h"
 
 namespace terrace::cli {
 

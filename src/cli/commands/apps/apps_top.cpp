@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/table.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/health/health_nodes.h"
 #include "cluster/wait.h"
 #include "cluster/wake_nodes.h"

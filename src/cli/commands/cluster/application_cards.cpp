@@ -9,7 +9,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cli/views/page.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 
 namespace terrace::cli {
 

@@ -4,7 +4,7 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cluster/account/listed_applications.h"
-#include "cluster/apps/database_restore.h"
+#include "cluster/apps/data/database_restore.h"
 #include "cluster/may_change.h"
 
 namespace terrace::cli {

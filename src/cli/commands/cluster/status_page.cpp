@@ -11,7 +11,7 @@
 #include "cli/commands/cluster/status_report.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/health/problem_groups.h"
 #include "node/etcd/snapshots.h"
 

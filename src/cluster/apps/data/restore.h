@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "cluster/apps/backup_access.h"
+#include "cluster/apps/data/backup_access.h"
+#include "cluster/apps/data/restore_request.h"
 #include "cluster/apps/deploy.h"
-#include "cluster/apps/restore_request.h"
 
 namespace terrace::cluster {
 

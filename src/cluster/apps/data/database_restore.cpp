@@ -1,4 +1,4 @@
-#include "cluster/apps/database_restore.h"
+#include "cluster/apps/data/database_restore.h"
 
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 #include "app/versions/package.h"
-#include "cluster/apps/work_tree.h"
+#include "cluster/apps/project/work_tree.h"
 #include "cluster/host.h"
 
 namespace terrace::cluster {

@@ -1,4 +1,4 @@
-#include "cluster/apps/volumes.h"
+#include "cluster/apps/data/volumes.h"
 
 #include <algorithm>
 
@@ -6,8 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "app/volumes/users.h"
-#include "cluster/apps/backups.h"
 #include "cluster/apps/cancel.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
 

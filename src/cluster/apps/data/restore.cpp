@@ -1,4 +1,4 @@
-#include "cluster/apps/restore.h"
+#include "cluster/apps/data/restore.h"
 
 #include <algorithm>
 #include <ranges>
@@ -17,11 +17,11 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "cluster/apps/backups.h"
-#include "cluster/apps/own_images.h"
+#include "cluster/apps/data/backups.h"
+#include "cluster/apps/data/own_images.h"
+#include "cluster/apps/data/volumes.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
-#include "cluster/apps/volumes.h"
 #include "cluster/data_requests.h"
 #include "compose/files.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/apps/restore_request.h"
+#include "cluster/apps/data/restore_request.h"
 
 #include <fmt/format.h>
 

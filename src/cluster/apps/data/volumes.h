@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/apps/deploy.h"
 #include "cluster/edits/data_loss.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/apps/own_images.h"
+#include "cluster/apps/data/own_images.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "cluster/apps/app_choice.h"
+#include "cluster/apps/project/app_choice.h"
 
 #include <algorithm>
 #include <filesystem>

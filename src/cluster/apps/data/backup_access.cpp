@@ -1,11 +1,11 @@
-#include "cluster/apps/backup_access.h"
+#include "cluster/apps/data/backup_access.h"
 
 #include <set>
 
 #include <fmt/format.h>
 
 #include "app/backups/backup_keys.h"
-#include "cluster/apps/backups.h"
+#include "cluster/apps/data/backups.h"
 #include "cluster/secrets/backup_passwords.h"
 
 namespace terrace::cluster {

@@ -1,4 +1,4 @@
-#include "cluster/apps/work_tree.h"
+#include "cluster/apps/project/work_tree.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
-#include "cluster/apps/project_files.h"
+#include "cluster/apps/project/project_files.h"
 
 #include <fmt/format.h>
 
-#include "cluster/apps/build_context.h"
+#include "cluster/apps/project/build_context.h"
 #include "cluster/directory/secret_files.h"
 #include "compose/syntax.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/apps/docker_ignore.h"
+#include "cluster/apps/project/docker_ignore.h"
 
 #include <algorithm>
 

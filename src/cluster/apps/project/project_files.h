@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "cluster/apps/work_tree.h"
+#include "cluster/apps/project/work_tree.h"
 #include "compose/files.h"
 #include "compose/local_files.h"
 

@@ -1,4 +1,4 @@
-#include "cluster/apps/folder.h"
+#include "cluster/apps/project/folder.h"
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -6,8 +6,8 @@
 #include <set>
 #include "base/encoding.h"
 #include "base/shell.h"
-#include "cluster/apps/app_choice.h"
-#include "cluster/apps/project_files.h"
+#include "cluster/apps/project/app_choice.h"
+#include "cluster/apps/project/project_files.h"
 #include "cluster/directory/secret_files.h"
 #include "cluster/secrets/certificates.h"
 #include "compose/secret_references.h"

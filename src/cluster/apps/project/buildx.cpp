@@ -1,4 +1,4 @@
-#include "cluster/apps/buildx.h"
+#include "cluster/apps/project/buildx.h"
 
 #include <algorithm>
 #include <array>
@@ -14,8 +14,8 @@
 #include "base/json_fields.h"
 #include "base/temporary_folder.h"
 #include "base/text.h"
-#include "cluster/apps/folder.h"
-#include "cluster/apps/project_files.h"
+#include "cluster/apps/project/folder.h"
+#include "cluster/apps/project/project_files.h"
 #include "compose/builds.h"
 #include "compose/interpolation.h"
 

@@ -1,11 +1,11 @@
-#include "cluster/apps/build_context.h"
+#include "cluster/apps/project/build_context.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "cluster/apps/docker_ignore.h"
+#include "cluster/apps/project/docker_ignore.h"
 #include "cluster/directory/secret_files.h"
 #include "compose/syntax.h"
 
