@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "app/render/description.h"
 #include "base/age.h"
@@ -52,6 +53,13 @@ std::vector<std::string> changed_parts(const nlohmann::json& before, const nlohm
   return lines;
 }
 
+// A remark stays the same when an edit moves its line.
+std::string hash_of_remark(std::string remark) {
+  static const RE2 kLine(R"(:\d+\))");
+  RE2::GlobalReplace(&remark, kLine, ")");
+  return short_hash(remark);
+}
+
 }  // namespace
 
 std::set<std::string> report_remarks(Reporter& reporter, const app::AppPackage& package,
@@ -59,7 +67,7 @@ std::set<std::string> report_remarks(Reporter& reporter, const app::AppPackage& 
   std::set<std::string> hashes;
   size_t old_notes = 0, old_warnings = 0;
   const auto is_new = [&](const std::string& remark, size_t& old) {
-    const bool is_known = known.contains(*hashes.insert(short_hash(remark)).first);
+    const bool is_known = known.contains(*hashes.insert(hash_of_remark(remark)).first);
     if (is_known) ++old;
     return !is_known;
   };

@@ -169,7 +169,7 @@ class QueueBuilder {
                                                         : "Deploying";
       const bool is_first = record->second.good.version.empty() && !desired.is_removed;
       request.why_final =
-          fmt::format("It has begun to change the services. A new deploy, or \"terrace apps {} {}\", takes its place.",
+          fmt::format("The cluster has begun it. A new deploy, or \"terrace apps {} {}\", takes its place.",
                       is_first ? "remove" : "rollback", app);
     } else if (request.kind == "secret") {
       request.why_final = "The secret has its new value already. To undo that, set it again.";
