@@ -93,6 +93,19 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
 
 }  // namespace
 
+Status<> check_not_left_stopped(const AppsReport& all, const std::string& app, const std::string& harm) {
+  const AppReport* report = find_app(all, app);
+  if (report == nullptr) return {};
+  for (const ServiceView& service : report->services) {
+    // An active restore has no command.
+    if (const auto undo = service.commands.find(warning_code::kStopped); undo != service.commands.end())
+      return refuse(
+          app + " is stopped after a failed restore",
+          fmt::format("Its data is half replaced, and this command would {}. First run \"{}\".", harm, undo->second));
+  }
+  return {};
+}
+
 Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit) {
   const LocalApp& app = plan.app;
   AppVersion version{app.package.files, "", "", app.package.sources};
@@ -125,6 +138,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
   const AppsReport report = TRY(apps.report());
   const std::vector<Apps::Version> versions = TRY(apps.versions(app));
   if (versions.empty()) return unknown_app(app);
+  TRY(check_not_left_stopped(report, app));
   const AppReport current = find_app(report, app) != nullptr ? *find_app(report, app) : AppReport();
   auto chosen = std::ranges::find_if(versions, [&](const Apps::Version& each) {
     return version ? each.name.starts_with(*version) : each.name == current.version;
@@ -156,6 +170,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
 Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes, Consent consent) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
+  TRY(check_not_left_stopped(all, app));
   for (const auto& [service, count] : changes) {
     if (TRY(find_service(report, service))->phase == ServicePhase::kIdle && count)
       return refuse(fmt::format("{} of {} can't be scaled", service, app),
@@ -189,6 +204,7 @@ Result<AppRequest> restart(Apps& apps, const std::string& app, const std::option
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
   if (!all.features.contains(feature::kRestart)) return agent_too_old("a restart");
+  TRY(check_not_left_stopped(all, app));
   const std::vector<std::string> names = TRY(services_to_restart(apps.reporter, report, service));
   const Change change = apps.new_change("restart", joined(names));
   const std::string id = TRY(apps.update_desired(app, change, [&](DesiredApp& desired) -> Status<> {

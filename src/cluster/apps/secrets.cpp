@@ -66,12 +66,14 @@ Status<> remove_long_login(const Apps& apps, const Json& auths, const std::strin
 Result<std::optional<AppRequest>> deploy_secret(Apps& apps, const std::string& app, const std::string& key,
                                                 const std::string& stored) {
   DesiredApp before = TRY(apps.read_desired(app));
-  apps.follow_report(TRY(apps.report()), app, before);
+  const AppsReport report = TRY(apps.report());
+  apps.follow_report(report, app, before);
   std::optional<app::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
   if (!running || !uses_secret(apps, app, running->version, key)) {
     notify_swarm_leader(apps.cluster, apps.reporter);
     return std::optional<AppRequest>();
   }
+  TRY(check_not_left_stopped(report, app));
   std::optional<std::string> holder;
   if (running->version.secrets.contains(key)) {
     running->version.secrets[key] = stored;

@@ -90,18 +90,20 @@ class Bucket(Case):
 
     def test_a_restore_of_a_lost_volume_names_the_backup_that_was_restored_since(self) -> None:
         backup, report = self.begin_with_backup()
-        s3, source = self.client("s3"), "20261101-000000-0001"
-        before = {"id": "20261202-000000-4567", "kind": "before-restore", "time": "2026-12-02T00:00:00Z"}
-        before = backup | before | {"replaced": ["shop_data"]}
-        s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{before['id']}.json", Body=json.dumps(before))
+        s3, older = self.client("s3"), backup | {"id": "20261101-000000-0001", "time": "2026-11-01T00:00:00Z"}
+        s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{older['id']}.json", Body=json.dumps(older))
         report["features"] = ["volume_copies"]
         report["data"]["volumes"][0]["lost"] = True
-        job = {"id": "4567", "kind": "restore", "app": "shop", "source": source, "backup": before["id"]}
-        for has_replaced in True, False:
-            report["data"]["jobs"] = [job | {"state": "failed", "replaced": has_replaced}]
+        job = {"id": "1", "kind": "restore", "app": "shop", "state": "succeeded", "source": older["id"]}
+        job |= {"replaced": True, "ended": "2026-12-02T00:00:00Z"}
+        others = {"replaced": False}, {"ended": older["time"]}, {"only": ["shop_other"]}, {"app": "blog"}
+        undone = [job, job | {"id": "2", "source": backup["id"]}]
+        for jobs in [job], [job | {"only": ["shop_data"]}], undone, *([job | each] for each in others):
+            report["data"]["jobs"] = jobs
             s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
-            said = self.terrace("apps", "restore", "-lost", "shop", expect=1)  # nobody answers its question
-            self.assertEqual((before["id"] in said, source in said), (True, has_replaced), said)
+            said = " ".join(self.terrace("apps", "restore", "-lost", "shop", expect=1).split())  # nobody answers
+            counts = jobs in ([job], [job | {"only": ["shop_data"]}])
+            self.assertEqual(f"terrace apps restore shop {older['id']} -lost" in said, counts, said)
 
     def test_a_restore_that_is_repeated_at_once_is_requested_once(self) -> None:
         _, report = self.begin_with_backup()

@@ -1,6 +1,7 @@
 """What `terrace apps deploy` says about a project's files, the first time and later, and about its request."""
 
 import json
+import subprocess
 import unittest
 from typing import Any
 
@@ -47,6 +48,38 @@ class DeployOutput(cluster.AppliedCase, reports.Reports):
         shop = {"name": "shop", "version": wanted["version"], "state": "failed", "ended": True}
         self.put("apps/status", {"time": reports.ago(0), "applications": [shop | {"failed": {"version": "v2"}}]})
         self.assertEqual(self.printed("deploy", "-detach"), self.remarks)
+
+    def test_a_remark_that_has_moved_to_another_line_is_not_new(self) -> None:
+        (self.cluster.directory / "shop/conf").write_text("shipped")
+        text = "services:\n  web:\n    image: web:1\n    volumes: [./conf:/conf]\n"
+        for comment in "", "# more\n":
+            (self.cluster.directory / "shop/compose.yaml").write_text(comment + text)
+            self.assertEqual("(compose.yaml:" in self.terrace("apps", "deploy", "-detach", "shop"), not comment)
+
+    def test_only_a_deploy_starts_what_a_failed_restore_has_left_stopped(self) -> None:
+        def run(words: str) -> subprocess.CompletedProcess[str]:
+            command = [self.terrace.program, "apps", *words.split(), "-detach"]
+            folder, variables = self.terrace.directory, self.terrace.environment
+            return subprocess.run(command, cwd=folder, env=variables, input=words, text=True, capture_output=True)
+
+        def wanted() -> Any:
+            return json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+
+        compose = {"services": {"web": {"image": "web:1", "secrets": ["key"]}}, "secrets": {"key": {"external": True}}}
+        (self.cluster.directory / "shop/compose.yaml").write_text(json.dumps(compose))
+        self.assertEqual([run(each).returncode for each in ("secret set shop key", "deploy shop")], [0, 0])
+        before, undo = wanted(), "terrace apps restore shop 1"
+        web = {"name": "web", "state": "running", "warnings": {"stopped": "It is."}, "commands": {"stopped": undo}}
+        shop = {"name": "shop", "version": before["version"], "state": "running", "ended": True, "services": [web]}
+        report = {"applications": [shop], "features": ["restart"], "data": {"backups": True, "volumes": [], "jobs": []}}
+        self.put("apps/status", report | {"time": reports.ago(0)})
+        rollback = f"rollback shop {before['version']}"
+        for words in "scale shop web=2", "restart shop", rollback, "secret set shop key", "backup shop":
+            done = run(words)
+            self.assertEqual((done.returncode, undo in " ".join(done.stderr.split())), (1, True), done.stderr)
+            self.assertEqual(wanted(), before)
+        self.terrace("apps", "deploy", "-detach", "shop")
+        self.assertNotEqual(wanted(), before)
 
     def test_remarks_are_wrapped(self) -> None:
         self.assertGreater(min(len(max(each, key=len)) for each in (self.harmless, self.remarks - self.harmless)), 78)

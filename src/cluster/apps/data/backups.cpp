@@ -10,6 +10,7 @@
 #include "app/compat/compose.h"
 #include "base/age.h"
 #include "base/text.h"
+#include "cluster/apps/deploy.h"
 #include "cluster/data_requests.h"
 #include "cluster/pending_requests.h"
 #include "cluster/wait.h"
@@ -105,6 +106,7 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
     }
   }
   if (kind == DataJobKind::kBackup) {
+    TRY(check_not_left_stopped(report, app, "make that the newest backup"));
     for (const std::string& each : image_volume_warnings(report, app)) apps.reporter.caution(each);
   }
   return request_data_job(apps.cluster, apps.reporter, {kind, app});

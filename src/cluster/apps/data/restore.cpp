@@ -157,6 +157,7 @@ class Restore {
     if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
       apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
     if (options_.scope.is_for_lost) name_newer_backups(backups, wanted);
+    if (options_.scope.is_for_lost && options_.backup.empty()) warn_of_later_restore(backups, wanted);
     for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
     const DataReport& data = report_.data.value();
     const auto is_failed_check = [&](const DataProblem& each) {
@@ -172,28 +173,33 @@ class Restore {
       const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
       if (each.time <= backup_.time || std::ranges::none_of(each.volumes(), is_lost)) continue;
       const auto was_replaced = [&](const std::string& part) { return each.was_replaced(part); };
-      apps_.reporter.caution(
-          std::ranges::any_of(lost, was_replaced)
-              ? later_restore_text(each)
-              : fmt::format("The backup {} is newer, but lacks a lost volume. To restore it instead, name it.",
-                            each.id));
+      apps_.reporter.caution(fmt::format("The backup {} is newer, but {}. To restore it instead, name it.", each.id,
+                                         std::ranges::any_of(lost, was_replaced)
+                                             ? "may have data that a restore has replaced"
+                                             : "lacks a lost volume"));
     }
   }
 
-  // `before` is the backup that a later restore has taken.
-  std::string later_restore_text(const AppBackup& before) const {
-    const std::vector<DataJobReport>& jobs = report_.data.value().jobs;
-    const auto job = std::ranges::find(jobs, before.id, &DataJobReport::backup);
-    const std::string source = job == jobs.end() ? "" : job->source;
-    const std::string newer = fmt::format("The backup {} has the data from just before it.", before.id);
-    const std::string when = age_text(before.time, whole_seconds(cluster_.aws_time()));
-    if (job != jobs.end() && !job->has_replaced)
-      return fmt::format("A restore failed {} ago, and replaced nothing. {} To restore that, name it.", when, newer);
-    if (source == backup_.id) return fmt::format("This backup was also restored {} ago. {}", when, newer);
-    return fmt::format(
-        "A restore, import or copy began {} ago, after this backup was taken. So this backup may bring back data that "
-        "you have replaced on purpose. {} To get its result again, answer no, and repeat that command{}.",
-        when, newer, source.empty() ? "" : ", whose backup was " + source);
+  // No backup has the result of a restore, an import or a copy until the next one is taken.
+  void warn_of_later_restore(const std::vector<AppBackup>& backups, const std::set<std::string>& lost) const {
+    const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
+    const DataJobReport* last = nullptr;
+    for (const DataJobReport& job : report_.data.value().jobs) {
+      const bool has_lost = job.scope.only.empty() || std::ranges::any_of(job.scope.only, is_lost);
+      if (job.app == target_ && job.has_replaced && job.ended > backup_.time && has_lost) last = &job;
+    }
+    // The report has the jobs of a day.
+    const auto precedes_one = [&](const AppBackup& each) {
+      return each.time > backup_.time &&
+             std::ranges::any_of(lost, [&](const std::string& part) { return each.was_replaced(part); });
+    };
+    if (last != nullptr ? last->source == backup_.id : std::ranges::none_of(backups, precedes_one)) return;
+    const bool is_listed = last != nullptr && std::ranges::count(backups, last->source, &AppBackup::id) > 0;
+    apps_.reporter.caution(
+        "A restore or a copy came after this backup, so this backup may bring back data that you have replaced. To get "
+        "the result of that command again, " +
+        (is_listed ? fmt::format("run \"terrace apps restore {} {} -lost\" instead.", target_, last->source)
+                   : std::string("repeat it for the lost volumes only.")));
   }
 
   Status<> check_target() const {
@@ -547,6 +553,11 @@ Result<RequestedRestore> request_restore(Apps& apps, const RestoreOptions& optio
 
 Status<> set_restored_secrets(Apps& apps, const DataJobReport& job, RequestedRestore& restore) {
   if (job.state == DataJobState::kActive ? !job.is_starting : !job.has_replaced) return {};
+  if (job.state == DataJobState::kFailed && !restore.secrets.empty() &&
+      !check_not_left_stopped(TRY(apps.report()), job.app).ok()) {
+    restore.secrets.clear();
+    apps.reporter.caution("The secrets were not restored.");
+  }
   for (const auto& [key, value] : std::exchange(restore.secrets, {})) {
     Result<std::optional<AppRequest>> set = set_secret(apps, job.app, key, value);
     // The swarm leader writes its own request at this time, once.
