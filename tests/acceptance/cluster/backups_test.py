@@ -88,7 +88,7 @@ class Bucket(Case):
         s3.put_object(Bucket=RECORDS, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
         return backup, report
 
-    def test_a_restore_of_a_lost_volume_names_the_backup_that_was_restored_since(self) -> None:
+    def test_a_restore_of_a_lost_volume_takes_the_backup_that_was_restored_since(self) -> None:
         backup, report = self.begin_with_backup()
         s3, older = self.client("s3"), backup | {"id": "20261101-000000-0001", "time": "2026-11-01T00:00:00Z"}
         s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{older['id']}.json", Body=json.dumps(older))
@@ -96,14 +96,16 @@ class Bucket(Case):
         report["data"]["volumes"][0]["lost"] = True
         job = {"id": "1", "kind": "restore", "app": "shop", "state": "succeeded", "source": older["id"]}
         job |= {"replaced": True, "ended": "2026-12-02T00:00:00Z"}
+        cases = [([job], older, False), ([job | {"only": ["shop_data"]}], older, False)]
+        cases += [([job, job | {"id": "2", "source": backup["id"]}], backup, False)]
+        cases += [([job | each], backup, True) for each in ({"state": "failed"}, {"only_lost": True})]
         others = {"replaced": False}, {"ended": older["time"]}, {"only": ["shop_other"]}, {"app": "blog"}
-        undone = [job, job | {"id": "2", "source": backup["id"]}]
-        for jobs in [job], [job | {"only": ["shop_data"]}], undone, *([job | each] for each in others):
+        for jobs, chosen, is_unsure in cases + [([job | each], backup, False) for each in others]:
             report["data"]["jobs"] = jobs
             s3.put_object(Bucket=RECORDS, Key="etcd/apps/status.json", Body=json.dumps(report))
             said = " ".join(self.terrace("apps", "restore", "-lost", "shop", expect=1).split())  # nobody answers
-            counts = jobs in ([job], [job | {"only": ["shop_data"]}])
-            self.assertEqual(f"terrace apps restore shop {older['id']} -lost" in said, counts, said)
+            self.assertIn(f"The backup {chosen['id']} of shop", said)
+            self.assertEqual(f"terrace apps restore shop {older['id']} -lost" in said, is_unsure, said)
 
     def test_a_restore_that_is_repeated_at_once_is_requested_once(self) -> None:
         _, report = self.begin_with_backup()

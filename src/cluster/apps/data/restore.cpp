@@ -41,6 +41,11 @@ std::set<std::string> wanted_parts(const RestoreOptions& options, const AppsRepo
   return lost;
 }
 
+bool has_restored_all(const DataJobReport& job, const AppBackup& source, const std::set<std::string>& volumes) {
+  return job.state == DataJobState::kSucceeded && !job.scope.is_for_lost &&
+         std::ranges::includes(job.scope.is_whole() ? source.volumes() : job.scope.only, volumes);
+}
+
 std::string listing_advice(const RestoreOptions& options) {
   return fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
                      options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
@@ -143,7 +148,8 @@ class Restore {
     if (chosen == nullptr)
       return refuse(options_.app + " has no backup, except from before a restore",
                     "Name one. " + listing_advice(options_));
-    backup_ = *chosen;
+    const bool chooses_for_lost = options_.scope.is_for_lost && options_.backup.empty();
+    backup_ = chooses_for_lost ? restored_since(*chosen, backups, wanted) : *chosen;
     for (const std::string& part : options_.scope.only) {
       if (!app::parts_of(backup_).contains(part))
         return refuse(fmt::format("The backup {} does not have {}", backup_.id, part),
@@ -156,8 +162,7 @@ class Restore {
         backups, {}, [](const AppBackup& each) { return std::pair(each.is_partial(), each.time); });
     if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
       apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
-    if (options_.scope.is_for_lost) name_newer_backups(backups, wanted);
-    if (options_.scope.is_for_lost && options_.backup.empty()) warn_of_later_restore(backups, wanted);
+    if (options_.scope.is_for_lost && chosen->id == backup_.id) name_newer_backups(backups, wanted);
     for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
     const DataReport& data = report_.data.value();
     const auto is_failed_check = [&](const DataProblem& each) {
@@ -180,26 +185,35 @@ class Restore {
     }
   }
 
-  // No backup has the result of a restore, an import or a copy until the next one is taken.
-  void warn_of_later_restore(const std::vector<AppBackup>& backups, const std::set<std::string>& lost) const {
+  // Returns the backup whose data the lost volumes have got since `newest`, or else `newest`. No later backup has that
+  // data, so this warns if it can't tell.
+  const AppBackup& restored_since(const AppBackup& newest, const std::vector<AppBackup>& backups,
+                                  const std::set<std::string>& lost) const {
     const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
     const DataJobReport* last = nullptr;
     for (const DataJobReport& job : report_.data.value().jobs) {
       const bool has_lost = job.scope.only.empty() || std::ranges::any_of(job.scope.only, is_lost);
-      if (job.app == target_ && job.has_replaced && job.ended > backup_.time && has_lost) last = &job;
+      if (job.app == target_ && job.has_replaced && job.ended > newest.time && has_lost) last = &job;
     }
-    // The report has the jobs of a day.
+    // The report has only the jobs of a day.
     const auto precedes_one = [&](const AppBackup& each) {
-      return each.time > backup_.time &&
+      return each.time > newest.time &&
              std::ranges::any_of(lost, [&](const std::string& part) { return each.was_replaced(part); });
     };
-    if (last != nullptr ? last->source == backup_.id : std::ranges::none_of(backups, precedes_one)) return;
-    const bool is_listed = last != nullptr && std::ranges::count(backups, last->source, &AppBackup::id) > 0;
-    apps_.reporter.caution(
-        "A restore or a copy came after this backup, so this backup may bring back data that you have replaced. To get "
-        "the result of that command again, " +
-        (is_listed ? fmt::format("run \"terrace apps restore {} {} -lost\" instead.", target_, last->source)
-                   : std::string("repeat it for the lost volumes only.")));
+    if (last != nullptr ? last->source == newest.id : std::ranges::none_of(backups, precedes_one)) return newest;
+    const auto source = last == nullptr ? backups.end() : std::ranges::find(backups, last->source, &AppBackup::id);
+    if (source != backups.end() && has_restored_all(*last, *source, lost)) {
+      apps_.reporter.note(fmt::format(
+          "The lost data came from the backup {}, which was restored later than {} was taken.", source->id, newest.id));
+      return *source;
+    }
+    apps_.reporter.caution(fmt::format(
+        "A restore or a copy came after the backup {}, so that may bring back data that you have replaced. "
+        "To get the result of that command again, {}.",
+        newest.id,
+        source == backups.end() ? "repeat it for the lost volumes only"
+                                : fmt::format("run \"terrace apps restore {} {} -lost\"", target_, source->id)));
+    return newest;
   }
 
   Status<> check_target() const {
