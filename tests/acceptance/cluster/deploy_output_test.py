@@ -73,6 +73,7 @@ class DeployOutput(cluster.AppliedCase, reports.Reports):
         shop = {"name": "shop", "version": before["version"], "state": "running", "ended": True, "services": [web]}
         report = {"applications": [shop], "features": ["restart"], "data": {"backups": True, "volumes": [], "jobs": []}}
         self.put("apps/status", report | {"time": reports.ago(0)})
+        self.assertIn("shop is stopped", self.terrace("apps", "status", "shop"))
         rollback = f"rollback shop {before['version']}"
         for words in "scale shop web=2", "restart shop", rollback, "secret set shop key", "backup shop":
             done = run(words)

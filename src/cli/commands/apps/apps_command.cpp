@@ -1,5 +1,6 @@
 // terrace apps: its subcommands, and those that show the swarm leader's report.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -23,14 +24,24 @@ std::string tasks_of(uint64_t running, uint64_t desired) {
   return fmt::format("{}/{}", running, desired);
 }
 
+// A restore or a move takes the replicas of a service away, and so it lacks none.
+bool is_stopped(const ServiceView& service) {
+  return service.desired == 0 && service.warnings.contains(warning_code::kStopped);
+}
+
+std::string state_of(const AppReport& app) {
+  const bool has_stopped = app.desired() == 0 && std::ranges::any_of(app.services, is_stopped);
+  return app.state == AppState::kRunning && has_stopped ? "stopped" : to_string(app.state);
+}
+
 Status<> print_apps(Context& context, const Apps& apps, bool json) {
   const AppsReport report = TRY(apps.report());
   if (json) context.print(to_text(report));
   if (!json && !report.applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
     for (const AppReport& each : report.applications)
-      rows.push_back({each.name, each.version, to_string(each.state), tasks_of(each.running(), each.desired()),
-                      each.who, age_text(each.since, whole_seconds(context.clock.wall()))});
+      rows.push_back({each.name, each.version, state_of(each), tasks_of(each.running(), each.desired()), each.who,
+                      age_text(each.since, whole_seconds(context.clock.wall()))});
     context.print(table_text(rows, context.terminal.color()));
   }
   if (!json) print_requests(context, report, "");
@@ -75,7 +86,7 @@ void print_runs(Context& context, const std::vector<Run>& runs) {
 
 void print_status(Context& context, const AppReport& app, const std::vector<Apps::Version>& versions) {
   const bool color = context.terminal.color();
-  context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, to_string(app.state), app.version,
+  context.print(fmt::format("{} is {}, version {} from {}, since {}\n", app.name, state_of(app), app.version,
                             visible(app.who), age_text(app.since, whole_seconds(context.clock.wall()))));
   if (!app.failed.empty()) context.print(fmt::format("Version {} failed: {}\n", app.failed, visible(app.why)));
   if (app.maintenance)
@@ -84,17 +95,20 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
   std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "TASKS", "IMAGE", "PORTS"}};
   std::vector<std::string> errors;
   for (const ServiceView& each : app.services) {
-    rows.push_back({each.name, to_string(each.phase), tasks_of(each.running, each.desired), each.image,
-                    fmt::format("{}", fmt::join(each.ports, ", "))});
+    rows.push_back({each.name, is_stopped(each) ? "stopped" : to_string(each.phase),
+                    tasks_of(each.running, each.desired), each.image, fmt::format("{}", fmt::join(each.ports, ", "))});
     errors.insert(errors.end(), each.errors.begin(), each.errors.end());
   }
   if (!app.services.empty()) context.print("\n" + table_text(rows, color));
+  std::set<std::string> warned;
   for (const ServiceView& each : app.services) {
     for (const std::string& host : each.hosts)
       context.print(visible(fmt::format("{}: https://{}/\n", each.name, host)));
     if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
     if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
-    for (const auto& [code, warning] : each.warnings) context.print(visible(warning) + "\n");
+    for (const auto& [code, warning] : each.warnings) {
+      if (warned.insert(warning).second) context.print(visible(warning) + "\n");
+    }
     if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(warning_code::kOneNode))
       context.print(visible(fmt::format("{}: all tasks are on {}\n", each.name, each.containers.begin()->first)));
   }

@@ -728,6 +728,8 @@ Result<bool> have_started(const DataView& view, const DataJob& job, const std::v
 std::string progress_text(const DataJob& job) {
   if (job.is_cancelling) return "Cancelling";
   if (job.obstacle.empty()) return step_text(job);
+  if (job.attempt >= kMaxAttempts)
+    return fmt::format("{} again, until you fix the cause: {}", step_text(job), job.obstacle);
   if (job.attempt > 0) return step_text(job) + " again, because " + job.obstacle;
   return fmt::format("Waiting up to {} minutes, because {}", kNodeWaitSeconds / 60, job.obstacle);
 }
