@@ -78,7 +78,8 @@ def pull(image: str) -> list[Any]:
     """Returns how a task ends whose program does not exist."""
     container = {"Image": image, "Command": ["/proc/terrace-pulls-this-image"]}
     template = {"ContainerSpec": container, "RestartPolicy": {"Condition": "none"}}
-    spec = {"Name": "pull", "Labels": {"terrace.pull": "shop"}, "TaskTemplate": template}
+    # With the label terrace.pull, the swarm leader would delete it as a leftover.
+    spec = {"Name": "terrace-pull-1", "Labels": {}, "TaskTemplate": template}
     own = call("POST", "/services/create", spec)[1]["ID"]
 
     def errors() -> list[dict[str, Any]]:

@@ -80,7 +80,8 @@ class Noticing(lab.LabCase):
         self.notices("replace follower", "node_unregistered etcd_member_unhealthy")
         self.notices("replace -same-address worker", "node_unregistered node_not_in_swarm")
         self.notices("roll worker", "node_unregistered node_not_in_swarm")
-        self.notices("scale worker 2", "node_unregistered node_not_in_swarm")
+        self.lab.run("cut", "api")  # or else the new worker can join between two checks
+        self.notices("scale worker 2", "node_unregistered node_not_in_swarm", "heal")
 
 
 if __name__ == "__main__":
