@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/render/listing.h"
+#include "compose/source.h"
 
 namespace terrace::inline app {
 
