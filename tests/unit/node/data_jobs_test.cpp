@@ -734,6 +734,9 @@ TEST(DataJobs, NothingStartsOrIsSavedUnaskedWhileItsDataIsHalfReplaced) {
     DataWorld world = after_failed_restore(kind, effect, is_gone);
     const bool is_half_replaced = effect != StepEffect::kNone;
     const std::string undo = world.book.jobs.back().backup.id;
+    world.book.jobs.push_back(world.book.jobs.back());  // an undo that has failed in the same way
+    world.book.jobs.back().backup.id = "half replaced";
+    world.book.jobs.back().request.source.value().id = undo;
     world.now += 3 * kDay;
     begin_jobs(world.view(), {}, world.book);
     follow_book(world);

@@ -148,7 +148,7 @@ class Restore {
     if (chosen == nullptr)
       return refuse(options_.app + " has no backup, except from before a restore",
                     "Name one. " + listing_advice(options_));
-    const bool chooses_for_lost = options_.scope.is_for_lost && options_.backup.empty();
+    const bool chooses_for_lost = options_.scope.is_for_lost && options_.backup.empty() && !wanted.empty();
     backup_ = chooses_for_lost ? restored_since(*chosen, backups, wanted) : *chosen;
     for (const std::string& part : options_.scope.only) {
       if (!app::parts_of(backup_).contains(part))

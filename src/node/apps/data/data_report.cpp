@@ -76,7 +76,8 @@ void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) 
 void explain_left_stopped(AppReport& app, const DataJob& job, const DataJobReport& report) {
   const std::string& undo = report.first_backup.empty() ? report.backup : report.first_backup;
   for (ServiceView& service : app.services) {
-    if (!job.stopped.contains(service.name)) continue;
+    // The backup of a later restore has the half-replaced data.
+    if (!job.stopped.contains(service.name) || service.commands.contains(warning_code::kStopped)) continue;
     service.warnings[warning_code::kStopped] =
         fmt::format("A restore has failed with the data half replaced. {}{}", job.error,
                     undo.empty() ? "" : " The backup " + undo + " has the earlier data.");
