@@ -39,10 +39,6 @@ node::DataView ModelLeader::view() const {
       stacks_};
 }
 
-const DataJob* ModelLeader::job_of(const std::string& app) const {
-  return node::active_job(book, app);
-}
-
 void ModelLeader::store(VolumeLedger next) {
   if (next == ledger) return;
   ledger = std::move(next);
@@ -102,7 +98,7 @@ void ModelLeader::note_effect(const PendingRequest& request) {
 void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted) {
   if (records.contains(app) ? records.at(app).request == wanted.request : wanted.is_removed) return;
   // It may take the place of a deploy that has not ended, also of one that a restore needs.
-  const DataJob* job = job_of(app);
+  const DataJob* job = node::active_job(book, app);
   const bool is_for_job = job != nullptr && (job->has_replaced || job->step().kind == DataStep::kRedeploy ||
                                              !job->request.first.version.empty());
   if (view().is_settled(app) && !is_for_job && wanted.request != wanted.job) note_effect(pending_change(app, wanted));
@@ -208,7 +204,7 @@ void ModelLeader::hold_services() {
     std::ranges::move(app::users_in(swarm_.docker.services, app), std::back_inserter(users));
   label_nodes(users, true);
   for (const docker::Service& service : swarm_.docker.services) {
-    const DataJob* job = job_of(service.app);
+    const DataJob* job = node::active_job(book, service.app);
     if (!obstacles_.contains(service.app) || !view().is_settled(service.app) || (job != nullptr && job->holds))
       continue;
     if (const auto spec = node::held_spec(swarm_.docker, ledger, service)) swarm_.put_service(*spec);
@@ -317,7 +313,8 @@ void ModelLeader::pass() {
   take_steps();
   const std::set<std::string> deferred = queue().deferred_apps;
   for (const auto& [app, wanted] : desired) {
-    if (deferred.contains(app) || (job_of(app) != nullptr && node::holds_app(*job_of(app), &wanted))) continue;
+    const DataJob* job = node::active_job(book, app);
+    if (deferred.contains(app) || (job != nullptr && node::holds_app(*job, &wanted))) continue;
     begin_request(app, wanted);
     if (records.contains(app)) roll_out(app, records.at(app));
   }

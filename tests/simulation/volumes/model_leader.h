@@ -59,7 +59,6 @@ class ModelLeader {
   Progress change_request(const DataJob& job);
   void replace_files(const RestoredCopy& copy, Mark& mark);
   Progress take_run(const DataJob& job);
-  const DataJob* job_of(const std::string& app) const;
 
   Scenario& scenario_;
   Judge& judge_;

@@ -93,8 +93,7 @@ std::set<std::string> still_stopped(const DataView& view, const DataJob& job) {
 void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.state = job.error.empty() ? DataJobState::kSucceeded : DataJobState::kFailed;
   job.holds = false;
-  job.stopped = still_stopped(view, job);
-  if (!job.has_replaced) job.stopped.clear();
+  job.stopped = job.has_replaced ? still_stopped(view, job) : std::set<std::string>();
   if (!job.stopped.empty())
     add_error(
         job, job.request.app + " was left stopped until a restore succeeds. A deploy starts it with the data as it is");
@@ -613,23 +612,21 @@ void note_dead_run(DataBook& book, const Run& run) {
 
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service) {
   const DataJob* job = active_job(book, service.app);
-  if ((job == nullptr || job->stopped.empty()) && !service.labels.contains(kStoppedLabel)) return std::nullopt;
-  const uint64_t replicas = wanted_replicas(service);
-  nlohmann::json spec = service.spec;
   if (job != nullptr && job->stopped.contains(service.name)) {
     if (service.replicas == 0) return std::nullopt;
-    spec["Labels"][kStoppedLabel] = std::to_string(replicas);
+    nlohmann::json spec = service.spec;
+    spec["Labels"][kStoppedLabel] = std::to_string(wanted_replicas(service));
     spec["Labels"].erase(kMovingLabel);
     spec["Mode"]["Replicated"]["Replicas"] = 0;
     return spec;
   }
+  if (!service.labels.contains(kStoppedLabel)) return std::nullopt;
   // A deploy starts it after its migrations.
-  const bool awaits_deploy =
-      (job != nullptr && job->step().kind == Kind::kRedeploy) || left_stopped_apps(book).contains(service.app);
-  if (!service.labels.contains(kStoppedLabel) || awaits_deploy) return std::nullopt;
-  spec = held_spec(view.docker, view.ledger, service).value_or(spec);
+  if ((job != nullptr && job->step().kind == Kind::kRedeploy) || left_stopped_apps(book).contains(service.app))
+    return std::nullopt;
+  nlohmann::json spec = held_spec(view.docker, view.ledger, service).value_or(service.spec);
   spec["Labels"].erase(kStoppedLabel);
-  spec["Mode"]["Replicated"]["Replicas"] = replicas;
+  spec["Mode"]["Replicated"]["Replicas"] = wanted_replicas(service);
   return spec;
 }
 
