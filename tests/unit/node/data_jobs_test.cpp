@@ -18,6 +18,7 @@
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
+#include "node/apps/data/step_rules.h"
 #include "node/database/postgres.h"
 #include "node/runtime/image_sources.h"
 
@@ -295,11 +296,13 @@ TEST(DataJobs, AFailedStepGivesTheServiceBackAtOnceUnlessItsDataIsHalfReplaced) 
 // Returns what the present step needs, other than its data.
 std::set<std::string> needs_of(const DataJob& job) {
   const DataStep& step = job.step();
-  const char* image = needs_database(step.kind) ? "psql" : step.kind == kPull ? "its service" : "restic";
+  const char* image = rules_of(step).needs == StepRules::kDatabase ? "psql"
+                      : step.kind == kPull                         ? "its service"
+                                                                   : "restic";
   if (step.kind == kDump || pulls_dump_image(step)) image = "pg_dump";
   std::set<std::string> needs = {step.instance, fmt::format("the image of {} on {}", image, step.instance)};
-  if (needs_database(step.kind)) needs.insert("the database from " + step.instance);
-  if (needs_repository(step.kind)) needs.insert("the bucket from " + step.instance);
+  if (rules_of(step).needs == StepRules::kDatabase) needs.insert("the database from " + step.instance);
+  if (rules_of(step).needs_repository()) needs.insert("the bucket from " + step.instance);
   if (!step.snapshot.empty()) needs.insert("the snapshot " + step.snapshot);
   return needs;
 }

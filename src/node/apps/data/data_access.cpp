@@ -11,6 +11,7 @@
 #include "docker/labels.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/scratch_databases.h"
+#include "node/apps/data/step_rules.h"
 #include "node/database/database_url.h"
 #include "node/database/postgres.h"
 
@@ -97,13 +98,13 @@ Task<Result<RunAccess>> DataAccess::repository_access(RunAccess access, BackupSe
 }
 
 Task<Result<RunAccess>> DataAccess::access_for(DataJob job, std::optional<BackupSettings> backups, std::string key) {
-  const DataStep::Kind kind = job.step().kind;
-  if (needs_database(kind) || pulls_dump_image(job.step())) co_return co_await database_access(job);
+  const StepRules& rules = rules_of(job.step());
+  if (rules.needs == StepRules::kDatabase || pulls_dump_image(job.step())) co_return co_await database_access(job);
   const RunAccess access{backups && !backups->restic_image.empty() ? backups->restic_image : kDefaultResticImage};
-  if (!needs_repository(kind)) co_return access;
+  if (!rules.needs_repository()) co_return access;
   if (!backups) co_return fail_with(Error::kRefused, "the cluster has no backups");
   const std::optional<AppBackup>& source = job.request.source;
-  if (source && (kind == DataStep::kFetch || kind == DataStep::kFetchDump || opens_snapshot(job.step())))
+  if (source && (rules.needs == StepRules::kSource || opens_snapshot(job.step())))
     co_return co_await repository_access(access, *backups, source->app, source->key);
   co_return co_await repository_access(access, *backups, job.request.app, key);
 }

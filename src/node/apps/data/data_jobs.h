@@ -1,5 +1,6 @@
 // The life of a job on an application's data: when it begins, what follows each step, and what follows a failure. These
-// are pure functions; node/apps/data/data_keeper.h takes the steps.
+// are pure functions; node/apps/data/data_keeper.h takes the steps. What only one kind of job does is in its own file:
+// see node/apps/data/job_kind.h.
 //
 // An application has one job at a time. The book is stored before each step, and each step can be repeated, so a new
 // leader goes on where the last one was.
@@ -11,6 +12,7 @@
 
 #include "app/backups/restic.h"
 #include "node/apps/data/data_view.h"
+#include "node/apps/data/job_stops.h"
 #include "records/runs.h"
 
 namespace terrace::node {
@@ -41,11 +43,6 @@ bool concerns(const DataRequest& request, const std::string& app);
 // Returns null if the application has none.
 const DataJob* active_job(const DataBook& book, const std::string& app);
 
-// Returns whether a restore has failed with the data half replaced, and its services are still stopped. Only a later
-// restore or a requested deploy starts them: what they wrote would be lost with the undo.
-bool has_left_stopped(const DataJob& job);
-std::set<std::string> left_stopped_apps(const DataBook& book);
-
 // Begins the jobs that are due, and the requested ones in their order. The `deferred` ones wait for a deploy or a run.
 // Forgets what is over.
 void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
@@ -66,9 +63,6 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
 // Remembers a run whose exit code was seen, so that later runs may remove its lock.
 void note_dead_run(DataBook& book, const Run& run);
 
-// Returns the spec that stops a service for its application's job, or starts it again, if either is due.
-std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service);
-
 // Returns whether the application's deploy lets the job hold it. The undo of a restore does not wait for the tasks.
 bool may_hold(const DataView& view, const DataBook& book, const DataJob& job);
 
@@ -79,8 +73,6 @@ bool can_end_outage(const DataJob& job);
 Run run_of(const DataJob& job);
 // Returns the job as it is, and as it will be at each later step whose run begins now: a backup's nodes save together.
 std::vector<DataJob> at_running_steps(const DataJob& job);
-// Returns whether all tasks have ended that must not run during the job's present step.
-bool are_tasks_stopped(const DataView& view, const DataJob& job);
 // Returns whether the present step, a run, may begin. Fails if its node is not worth waiting for.
 Result<bool> may_run(const DataView& view, const DataJob& job);
 // Returns whether the services of a move run again. Fails if they will not.

@@ -14,6 +14,7 @@
 #include "docker/volume.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/step_rules.h"
 #include "node/apps/data/writer_pause.h"
 #include "node/apps/runs/run_services.h"
 #include "node/runtime/image_sources.h"
@@ -47,9 +48,9 @@ Json data_mounts_of(const DataView& view, const DataJob& job) {
   Json mounts = Json::array();
   for (const std::string& volume : step.volumes) mounts.push_back(volume_mount(view, job.request.app, volume));
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
-  if (step.volumes.empty() && step.kind != DataStep::kCheck && step.kind != DataStep::kForget)
+  if (step.volumes.empty() && rules_of(step).needs != StepRules::kBucket)
     mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
-  if (step.kind == DataStep::kSave || step.kind == DataStep::kWarmUp)
+  if (rules_of(step).needs == StepRules::kPause)
     mounts.push_back({{"Type", "volume"},
                       {"Source", kDumpVolumePrefix + job.request.app + kSnapshotVolumeSuffix},
                       {"Target", "/snapshot"}});
@@ -124,7 +125,7 @@ std::map<std::string, std::string> import_variables(const ImportedData& data) {
 Json script_container(const DataView& view, const DataBook& book, const DataJob& job, RunAccess access) {
   constexpr int kFirstToBeKilled = 1000;
   const DataStep& step = job.step();
-  const bool is_postgres = needs_database(step.kind);
+  const bool is_postgres = rules_of(step).needs == StepRules::kDatabase;
   Json container{
       {"Image", access.image},
       {"Command", {"sh", "-c", data_script(is_postgres ? "postgres.sh" : "restic.sh"), "sh", to_string(step.kind)}},
@@ -187,17 +188,6 @@ std::string data_script(std::string_view name) {
   return std::string(std::ranges::find(data_scripts(), name, &EmbeddedFile::path)->content);
 }
 
-bool needs_repository(DataStep::Kind kind) {
-  using enum DataStep::Kind;
-  return std::ranges::count(
-             std::array{kSaveDump, kWarmUp, kSave, kCopyOut, kCopyIn, kFetch, kFetchDump, kCheck, kForget}, kind) > 0;
-}
-
-bool needs_database(DataStep::Kind kind) {
-  using enum DataStep::Kind;
-  return std::ranges::count(std::array{kConnect, kDump, kLoad, kEndLoad, kTrial}, kind) > 0;
-}
-
 std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs) {
   const std::string second = second_source(image);
   bool takes_second = false;
@@ -226,7 +216,7 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
   container["Labels"][kRunLabel] = run.id;
   container["Labels"][kDataRunLabel] = job.id;
   // Only there does restic get the node's role. psql runs what a dump says, and so must not.
-  if (needs_repository(step.kind)) task["Networks"].push_back({{"Target", "host"}});
+  if (rules_of(step).needs_repository()) task["Networks"].push_back({{"Target", "host"}});
   return Json{{"Name", run.name()},
               {"Labels", {{kRunLabel, run.id}, {kDataRunLabel, job.id}}},
               {"TaskTemplate", std::move(task)},
@@ -240,11 +230,10 @@ bool has_pulled(const Run& run) {
 
 Result<StepResult> read_run_output(const DataStep& step, const Run& run, const std::vector<LogLine>& lines) {
   if (run.state != RunState::kSucceeded) return Failure{cause_in(lines, run.why)};
-  if (step.kind == DataStep::kDump || step.kind == DataStep::kLoad) return read_postgres_output(lines);
+  if (rules_of(step).prints == StepRules::kIdentity) return read_postgres_output(lines);
   static const RE2 kResult(R"(result snapshot=([0-9a-f]{8,64}) kib=(\d+) since=(\d+) pause=(\d+))");
   StepResult result;
-  const bool saves =
-      step.kind == DataStep::kSave || step.kind == DataStep::kSaveDump || step.kind == DataStep::kCopyOut;
+  const bool saves = rules_of(step).prints == StepRules::kSnapshot;
   if (saves && (lines.empty() || !RE2::FullMatch(lines.back().text, kResult, &result.snapshot, &result.bytes,
                                                  &result.since, &result.pause)))
     return Failure{std::string("its result can't be read from the node")};

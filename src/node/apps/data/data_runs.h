@@ -26,10 +26,6 @@ struct RunAccess {
   std::string secret_name = {};
 };
 
-// Return whether a step needs restic's repository, and the application's database.
-bool needs_repository(DataStep::Kind kind);
-bool needs_database(DataStep::Kind kind);
-
 // Returns `image`, or its second source if `image` is the last of the two that `instance` has failed to pull. So a
 // step that is repeated takes the other registry, and the node's later steps stay with it.
 std::string image_for_node(const std::string& image, const std::string& instance, const std::vector<Run>& runs);

@@ -12,6 +12,7 @@
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/data/sealed_passwords.h"
+#include "node/apps/data/step_rules.h"
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/runs/unfinished_runs.h"
 #include "node/runtime/background_task.h"
@@ -158,9 +159,8 @@ Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
 
 // Returns whether nothing is left of the present step of a job that is being cancelled.
 bool DataKeeper::has_stopped(const DataJob& job) const {
-  const DataStep& step = job.step();
-  if (!step.is_run())
-    return step.kind != DataStep::kRecord && step.kind != DataStep::kExpire && step.kind != DataStep::kOpenTrial;
+  if (rules_of(job.step()).if_cancelled == StepRules::kAfter) return false;
+  if (!job.step().is_run()) return true;
   return std::ranges::all_of(at_running_steps(job), [&](const DataJob& each) {
     const Run* run = booked_run(each);
     return run == nullptr || (!run->is_active() && !live_runs(parts_.observed.docker()).contains(run->name()));

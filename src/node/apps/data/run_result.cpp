@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/try.h"
+#include "node/apps/data/step_rules.h"
 #include "node/apps/tasks/swarm_logs.h"
 
 namespace terrace::node {
@@ -60,7 +61,7 @@ Task<Result<StepResult>> fetch_run_result(Loop& loop, DockerEngine& docker, Data
       continue;
     }
     // The exit code shows that the database was dumped or replaced.
-    if (needs_database(step.kind)) break;
+    if (rules_of(step).needs == StepRules::kDatabase) break;
     co_return Failure{result.error().message + (output.error.empty() ? "" : ": " + output.error)};
   }
   StepResult unread;
