@@ -20,7 +20,6 @@ std::vector<const VolumeCopy*> copies_of(const VolumeLedger& ledger, const std::
 
 std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& ledger) {
   std::vector<std::string> places;
-  // Paths sort before names.
   for (const VolumeCopy* copy : copies_of(ledger, user.app, *user.volumes.rbegin())) {
     const auto is_there = [&](const std::string& volume) {
       const VolumeCopy* other = own_copy(ledger, user.app, volume, copy->instance);
@@ -28,7 +27,25 @@ std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& l
     };
     if (std::ranges::all_of(user.volumes, is_there)) places.push_back(copy->instance);
   }
+  std::ranges::stable_partition(places,
+                                [&](const std::string& each) { return has_first_copies(user, ledger, {each}); });
   return places;
+}
+
+std::optional<std::string> first_place(const VolumeUser& user, const VolumeLedger& ledger) {
+  const std::vector<std::string> places = places_of(user, ledger);
+  if (places.empty() || !has_first_copies(user, ledger, {places.front()})) return std::nullopt;
+  return places.front();
+}
+
+bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<std::string>& places) {
+  return std::ranges::all_of(user.volumes | std::views::filter(is_named_volume), [&](const std::string& volume) {
+    // Each service of a split volume has a first copy of its own.
+    for (const VolumeCopy* copy : copies_of(ledger, user.app, volume)) {
+      if (copy->services.contains(user.name)) return std::ranges::count(places, copy->instance) > 0;
+    }
+    return false;
+  });
 }
 
 std::set<std::string> services_of(const VolumeCopy& copy) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,8 +32,13 @@ auto* copy_on(auto& ledger, const std::string& name, const std::string& instance
   return found == ledger.copies.end() ? nullptr : &*found;
 }
 
-// Returns the instances on which all volumes of a user are placed for it. That of the first copies comes first.
+// Returns the instances on which all volumes of a user are placed for it. The first place comes first.
 std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& ledger);
+// Returns the place that a user shares with its group, and that its runs get. It has the user's first copy of each
+// named volume. There is none while those copies are apart.
+std::optional<std::string> first_place(const VolumeUser& user, const VolumeLedger& ledger);
+// Returns whether each of those copies is in one of `places`.
+bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<std::string>& places);
 
 std::set<std::string> services_of(const VolumeCopy& copy);
 // Returns whether no copy of a volume has all of its services. Only older agents have placed services so.

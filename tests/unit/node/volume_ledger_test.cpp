@@ -177,6 +177,53 @@ TEST_F(Ledger, ANewNodeGetsNoReplicaWhoseCopyIsElsewhere) {
   EXPECT_THAT(allowed_nodes(), ElementsAre("a", "b"));
 }
 
+// web has two replicas, and a copy of shop_v and of shop_w on each of the nodes a and b.
+class FirstCopiesApart : public Ledger {
+ protected:
+  FirstCopiesApart() {
+    for (const auto& [volume, first] : std::map<std::string, std::string>{{"shop_v", "a"}, {"shop_w", "b"}}) {
+      for (const std::string node : {"a", "b"}) {
+        VolumeCopy& copy = adopt_copy(ledger_, "shop", volume, node);
+        copy.number = node == first ? 1 : 2;
+        copy.services["web"] = 2;
+      }
+    }
+    Json spec{{"Name", "shop_web"}, {"Labels", {{kStackLabel, "shop"}, {kDeployLabel, "d"}}}};
+    spec["Mode"]["Replicated"]["Replicas"] = 2;
+    for (const std::string volume : {"shop_v", "shop_w"})
+      spec["TaskTemplate"]["ContainerSpec"]["Mounts"].push_back(
+          {{"Type", "volume"}, {"Source", volume}, {"Target", "/" + volume}});
+    web_ = parse_service_spec(spec);
+  }
+  Service web_;
+};
+
+TEST_F(FirstCopiesApart, ADeployThatNeedsBothIsRefused) {
+  for (const char* services : {R"({"web": {"volumes": ["v:/v", "w:/w"]}})",
+                               R"({"web": {"volumes": ["v:/v", "w:/w"], "deploy": {"replicas": 2}}})"}) {
+    const Result<VolumeLedger, RolloutRefusal> placed = deploy(services);
+    ASSERT_FALSE(placed.ok()) << services;
+    EXPECT_THAT(placed.error().why, testing::HasSubstr("shop_v on a and shop_w on b must be on one node"));
+  }
+  EXPECT_TRUE(deploy(R"({"web": {"volumes": ["v:/v"]}})").ok());
+}
+
+TEST_F(FirstCopiesApart, NeitherARunNorTheOnlyReplicaGetsAFurtherCopy) {
+  docker_.services = {web_};
+  EXPECT_THAT(allowed_nodes(), ElementsAre("a", "b")) << "together, the replicas have both first copies";
+  EXPECT_FALSE(run_constraints(docker_, ledger_, web_).ok());
+  docker_.services[0].replicas = 1;
+  EXPECT_THAT(allowed_nodes(), IsEmpty());
+}
+
+TEST_F(FirstCopiesApart, ARunWaitsForTheRestoreOfAFirstCopy) {
+  docker_.services = {web_};
+  std::erase_if(ledger_.copies, [](const VolumeCopy& copy) { return copy.name == "shop_w" && copy.number == 2; });
+  ledger_.copies.at(0).state = CopyState::kLost;
+  EXPECT_FALSE(run_constraints(docker_, ledger_, web_).ok());
+  EXPECT_THAT(allowed_nodes(), ElementsAre("b")) << "the further replica goes on";
+}
+
 TEST_F(Ledger, ATaskWaitsForItsNodeUntilThatIsTerminated) {
   add_old_service("db", {"a"});
   docker_.nodes[0].state = SwarmNode::State::kDown;

@@ -28,13 +28,13 @@ bool is_placed_on(const VolumeUser& user, const VolumeCopy& copy) {
   return copy.app == user.app && copy.services.contains(user.name) && user.volumes.contains(copy.name);
 }
 
-// Returns whether the user has all of its volumes on each node where it has any, and may run there.
+// Returns whether the user has a first place, and all of its volumes on each node where it has any, and may run there.
 bool has_allowed_places(const VolumeView& view, const VolumeLedger& ledger, const VolumeUser& user) {
   const Places places = places_of(user, ledger);
-  return !places.empty() && std::ranges::all_of(ledger.copies, [&](const VolumeCopy& copy) {
-    return !is_placed_on(user, copy) ||
-           (std::ranges::count(places, copy.instance) > 0 && may_run_on(view, user, copy.instance));
-  });
+  return first_place(user, ledger) && std::ranges::all_of(ledger.copies, [&](const VolumeCopy& copy) {
+           return !is_placed_on(user, copy) ||
+                  (std::ranges::count(places, copy.instance) > 0 && may_run_on(view, user, copy.instance));
+         });
 }
 
 bool lacks_nodes(const VolumeUser& user, size_t nodes) {
@@ -85,7 +85,7 @@ class GroupPlacement {
     if (!node.ok() && !stays) return Failure{node.error()};
     std::map<std::string, Places> places;
     for (const VolumeUser& user : group_) {
-      const std::string first = stays ? places_of(user, ledger_).front() : *node;
+      const std::string first = stays ? first_place(user, ledger_).value() : *node;
       TRY(check_first_copies(user, first));
       places[user.name] = TRY(places_from(user, first));
     }

@@ -27,8 +27,9 @@ bool has_copy_that(const VolumeUser& user, const VolumeLedger& ledger, const std
 std::set<std::string> held_instances(const VolumeUser& user, const VolumeLedger& ledger) {
   std::set<std::string> instances;
   std::vector<std::string> places = places_of(user, ledger);
-  places.resize(
-      std::min<size_t>(places.size(), user.wanted_nodes()));  // it may have shrunk while its group had an obstacle
+  // While its group has an obstacle, it may have shrunk, and one replica may have to wait for the first copies.
+  places.resize(std::min<size_t>(places.size(), user.wanted_nodes()));
+  if (places.size() == user.wanted_nodes() && !has_first_copies(user, ledger, places)) places.pop_back();
   for (const std::string& instance : places) {
     if (!has_copy_that(user, ledger, instance, &VolumeCopy::is_missing)) instances.insert(instance);
   }
@@ -86,11 +87,11 @@ Result<std::vector<std::string>> run_constraints(const DockerView& docker, const
   const VolumeUser* user = find_user(users, service.name);
   std::vector<std::string> constraints = service.own_constraints();
   if (user == nullptr) return constraints;
-  const std::vector<std::string> places = places_of(*user, ledger);
-  if (places.empty() || has_copy_that(*user, ledger, places.front(), &VolumeCopy::is_lost))
+  const std::optional<std::string> first = first_place(*user, ledger);
+  if (!first || has_copy_that(*user, ledger, *first, &VolumeCopy::is_lost))
     return fail_with(Error::kRefused, fmt::format("no node has {}. \"terrace status\" says what to do",
                                                   fmt::join(user->volumes, " and ")));
-  constraints.push_back(std::string(kOnInstance) + places.front());
+  constraints.push_back(std::string(kOnInstance) + *first);
   return constraints;
 }
 
