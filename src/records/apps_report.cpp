@@ -23,10 +23,9 @@ std::string to_string(AppState state) {
   return kAppStates.at(static_cast<size_t>(state));
 }
 
-// Counts the tasks of a completed one-off service as running.
 uint64_t AppReport::running() const {
   uint64_t sum = 0;
-  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? each.desired : each.running;
+  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? 0 : each.running;
   return sum;
 }
 
@@ -59,8 +58,12 @@ bool AppReport::is_overdue(int64_t now) const {
 
 uint64_t AppReport::desired() const {
   uint64_t sum = 0;
-  for (const ServiceView& each : services) sum += each.desired;
+  for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? 0 : each.desired;
   return sum;
+}
+
+uint64_t AppReport::done() const {
+  return static_cast<uint64_t>(std::ranges::count(services, ServicePhase::kDone, &ServiceView::phase));
 }
 
 std::string node_down_text(const std::string& instance, bool is_manager) {
@@ -100,6 +103,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.required("state", AsWord<AppState>{app.state, kAppStates, AppState::kUnknown});
   fields.always("tasks", app.desired());
   fields.always("running", app.running());
+  fields.always("done", app.done());
   fields.always("from", app.who);
   fields.always("since", AsTime{app.since});
   fields.always("services", app.services);

@@ -99,6 +99,7 @@ inline constexpr const char* kVolumeSplit = "volume_split";  // its services hav
 inline constexpr const char* kUnplaced = "unplaced";         // no node has or takes its volumes
 inline constexpr const char* kImageVolume = "image_volume";  // an image's own VOLUME has files
 inline constexpr const char* kRepeats = "repeats";           // it has no `restart`, ends with 0, and is restarted
+inline constexpr const char* kServerDone = "server_done";    // it is done, but looks like a server
 inline constexpr const char* kOneAddress = "one_address";    // it is public, and listens on one of its addresses
 }  // namespace warning_code
 
@@ -126,8 +127,10 @@ struct AppReport {
   std::set<std::string> awaited_volumes = {};    // whose data its tasks wait for
   std::string waiting = {};                      // why its rollout has not reached Docker yet
 
+  // These two count tasks, without those of the services that are done.
   uint64_t running() const;
   uint64_t desired() const;
+  uint64_t done() const;  // services
   std::set<std::string> hosts() const;
   bool is_degraded() const;  // it has failed, or lacks tasks outside of a deploy
   bool has_warnings() const;

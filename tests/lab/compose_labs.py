@@ -1,10 +1,12 @@
 """Projects run as they do under `docker compose up`. ./terrace-dev agree up compares more of them."""
 
+import json
 import sys
 
 import lab
 import world
 from data_labs import PLAIN, DataCase
+from polling import until
 
 sys.path.append(str(world.ROOT / "tools" / "agree"))
 from compose import readers, run_command  # noqa: E402
@@ -40,6 +42,22 @@ class Endings(DataCase):
         self.assertEqual(self.app("shop")["state"], "rolled back")
         self.assertEqual([each["state"] for each in self.app("shop")["services"]], ["done", "running"])
         self.assertEqual(self.read("shop_web", "/data/log"), "first\nsecond\n")
+
+    def test_a_server_that_is_done_is_named_and_starts_again(self) -> None:
+        self.begin_with_image("-workers=1")
+        serve = "httpd -p 5432; test -e /data/ended || { sleep 6; touch /data/ended; exit 0; }; sleep 9999"
+        db = PLAIN | {"image": "box:1", "volumes": ["data:/data"], "command": ["sh", "-c", serve]}
+        self.deploy("shop", {"db": db | {"restart": "on-failure"}}, volumes={"data": {}})
+
+        def advice() -> list[str]:
+            problems = json.loads(self.terrace("status", "-json", expect=None))["health"]["problems"]
+            return [each["command"] for each in problems if each["code"] == "app_server_done"]
+
+        self.assertEqual(until("status warns", advice, 60), ["terrace apps restart shop db"])
+        until("db is done", lambda: self.app("shop")["done"] == 1, 30)
+        self.assertRegex(self.terrace("apps"), r"shop +\w+ +done +0/0, 1 done")
+        self.assertIn("db is running, 1 of 1 tasks", self.terrace("apps", "restart", "shop", "db"))
+        until("the warning has ended", lambda: not advice(), 30)
 
 
 if __name__ == "__main__":

@@ -70,14 +70,19 @@ bool keeps_running(const ServiceView& service) {
 Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const AppReport& app,
                                                      const std::optional<std::string>& name) {
   if (name) {
-    if (keeps_running(*TRY(find_service(app, *name)))) return std::vector{*name};
+    const ServiceView& service = *TRY(find_service(app, *name));
+    if (keeps_running(service) || service.phase == ServicePhase::kDone) return std::vector{*name};
     return refuse(
         fmt::format("{} of {} has no task to restart", *name, app.name),
-        fmt::format("It runs once, has a schedule or has no replicas. To run it now, run \"terrace apps run {} {}\".",
-                    app.name, *name));
+        fmt::format(
+            "It is a migration, has a schedule or has no replicas. To run it now, run \"terrace apps run {} {}\".",
+            app.name, *name));
   }
   std::vector<std::string> names;
   for (const ServiceView& each : app.services) {
+    if (each.phase == ServicePhase::kDone)
+      reporter.note(
+          fmt::format("{0} is done. To start it again, run \"terrace apps restart {1} {0}\".", each.name, app.name));
     if (!keeps_running(each)) continue;
     if (!each.has_volumes) names.push_back(each.name);
     if (each.has_volumes)

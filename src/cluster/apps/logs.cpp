@@ -80,11 +80,13 @@ class LogListing {
   // Each service is read by itself, so that a busy one does not hide the others.
   Status<> show_all() {
     LogGroupReader::Services services;
+    uint64_t tasks = 0;
     for (const ServiceView& each : app_.services) {
       if (sources_.is_in_group(each.name)) services[each.name] = each.desired;
+      tasks += each.desired;
     }
     const bool is_in_group = !sources_.group.empty() && (!services.empty() || app_.services.empty());
-    services[""] = app_.desired() + 1;
+    services[""] = tasks + 1;
     for (const std::string& each : is_in_group ? sources_.own_logging : std::set<std::string>())
       apps_.reporter.note(
           fmt::format("{} has its own logging. To read it, run \"terrace apps logs {} {}\".", each, app_.name, each));

@@ -191,13 +191,10 @@ void report_success(Reporter& reporter, const AppReport& app) {
       warnings.insert(fmt::format("{} keeps the digest that it had, because its registry did not answer: {}",
                                   each.image, each.registry_error));
     using namespace warning_code;
-    for (const char* code :
-         {kNoServers, kClosedPort, kOneAddress, kRepeats, kVolumeLost, kVolumeSplit, kUnplaced, kImageVolume}) {
+    for (const char* code : {kNoServers, kClosedPort, kOneAddress, kRepeats, kServerDone, kVolumeLost, kVolumeSplit,
+                             kUnplaced, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
-    if (each.phase == ServicePhase::kDone && !each.ports.empty())
-      warnings.insert(fmt::format(
-          "{} has ended with 0, so nothing answers on its ports. A server must stay in the foreground.", each.name));
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
     if (each.phase != ServicePhase::kDone && each.running < each.desired)
       warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,

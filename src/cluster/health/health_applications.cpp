@@ -133,6 +133,7 @@ class AppJudge {
         {warning_code::kOneNode, "depends on one node"},
         {warning_code::kOneAddress, "is public only by chance"},
         {warning_code::kRepeats, "repeats a service that has ended"},
+        {warning_code::kServerDone, "has a server that has ended"},
         {warning_code::kStopped, "is stopped"},
         {warning_code::kImageVolume, "has data outside of its volumes"},
         {warning_code::kUnplaced, "has no node for its volumes"},

@@ -103,7 +103,11 @@ Task<Status<>> PortCheck::update_starts(WorkerReport& report, Duration now) {
     containers[*tasks.insert(text_at(labels, kTaskIdLabel)).first] = text_at(container, "Id");
   }
   running_.observe(tasks, now);
-  std::erase_if(report.open_ports, [&](const auto& each) { return !tasks.contains(each.first); });
+  // An exited task keeps its ports, which show that it was a server. The next poll finds one that has just exited.
+  const std::set<std::string> before = std::exchange(last_running_, tasks);
+  std::erase_if(report.open_ports, [&](const auto& each) {
+    return !tasks.contains(each.first) && !before.contains(each.first) && !report.exits.contains(each.first);
+  });
   std::erase_if(report.ready, [&](const std::string& task) { return !tasks.contains(task); });
   for (const auto& [task, container] : containers) {
     if (report.ready.contains(task) || running_.has_lasted(task, kStartTime, now)) continue;

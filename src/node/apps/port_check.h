@@ -44,6 +44,7 @@ class PortCheck {
   Duration forget_at_{0};                      // when those are checked again
   std::set<std::string> one_address_;
   FirstSeen running_;  // tasks
+  std::set<std::string> last_running_;
 };
 
 }  // namespace terrace::node

@@ -102,7 +102,7 @@ Task<void> WorkerReporter::run() {
   while (true) {
     if (parts_.runs_tasks) {
       const Duration now = parts_.loop.clock().monotonic();
-      const Status<> exits = co_await catch_exceptions(exits_.update(report_, now));
+      const Status<> exits = co_await catch_exceptions(exits_.update(report_));
       warnings_.check("listing the exited tasks", exits);
       const Status<> starts = co_await catch_exceptions(ports_.update_starts(report_, now));
       warnings_.check("checking the ports of new tasks", starts);

@@ -55,7 +55,7 @@ class WorkerReporter {
   WorkerReport report_;
   std::vector<Volume> volumes_;  // as last listed
   NodeDisks disks_{parts_.files, parts_.root};
-  ExitWatch exits_{parts_.docker, parts_.files, parts_.root};
+  ExitWatch exits_{parts_.docker, parts_.loop.clock(), parts_.files, parts_.root};
   PortCheck ports_{parts_.docker, parts_.files};
   std::map<std::string, TaskSample> samples_;  // the last ones, by task
   std::optional<WorkerReport> written_;

@@ -1,13 +1,17 @@
 // Tests which ended tasks stay ended, how long a deploy watches new ones, and which services get the defaults.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <re2/re2.h>
+
+#include <deque>
+#include <random>
 
 #include "app/versions/defaults.h"
 #include "app/versions/package.h"
 #include "base/json_fields.h"
 #include "compose/https_label.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/exit_watch.h"
+#include "node/apps/event_log.h"
 #include "node/apps/placement/ending_keeper.h"
 #include "node/apps/registry/images.h"
 #include "node/apps/tasks/endings.h"
@@ -114,10 +118,98 @@ TEST(AppsEndings, ADoneServiceLosesItsReplicasBeforeDockerWouldRunItAgain) {
   EXPECT_EQ(parse_service_spec(done_spec(done, {}, {"n"}).value()).replicas, 0U);
 }
 
-TEST(AppsEndings, DockersEventsTellWhoHasEndedATask) {
-  EXPECT_EQ(ender_by_events("{\"Action\": \"die\"}\n"), Ender::kItself);
-  EXPECT_EQ(ender_by_events("{\"Action\": \"kill\"}\n{\"Action\": \"die\"}\n"), Ender::kDocker);
-  EXPECT_EQ(ender_by_events(""), Ender::kUnsure);
+// Keeps its last events, as Docker does.
+struct EventBuffer {
+  void log(const char* action, const std::string& container) {
+    now += std::chrono::microseconds(1);
+    events.emplace_back(now,
+                        Json{{"Action", action}, {"Actor", {{"ID", container}}}, {"timeNano", now.count()}}.dump());
+    if (events.size() > 256) events.pop_front();
+  }
+  void poll(EventLog& log) {
+    now += seconds(2);
+    int64_t since = 0, until = 0;
+    ASSERT_TRUE(RE2::FullMatch(log.next_path(now), R"(/events\?since=(\d+)&until=(\d+))", &since, &until));
+    std::string lines;
+    for (const auto& [time, line] : events) {
+      if (time >= seconds(since) && time <= seconds(until)) lines += line + "\n";
+    }
+    log.add(lines, now);
+  }
+
+  Duration now = seconds(1'800'000'000);
+  std::deque<std::pair<Duration, std::string>> events;
+};
+
+TEST(AppsEndings, OnlyEventsWithoutAGapShowThatATaskHasEndedByItself) {
+  std::map<Ender, int> counts;
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    EventBuffer docker;
+    EventLog log;
+    bool has_gap = false;
+    const auto pass_time = [&](unsigned polls) {
+      for (; polls > 0; --polls) {
+        const unsigned fault = random() % 30;
+        has_gap = has_gap || fault < 3;
+        if (fault == 0) docker.events.clear();  // Docker restarts
+        if (fault == 1) log = EventLog();       // the agent does
+        for (unsigned each = fault == 2 ? 300 : random() % 60; each > 0; --each) docker.log("exec_start", "other");
+        docker.poll(log);
+      }
+    };
+    docker.log("create", "c");
+    const Duration started = docker.now;
+    pass_time(random() % 5);
+    const bool is_stopped = random() % 2 == 0;
+    if (is_stopped) docker.log("kill", "c");
+    pass_time(random() % 5);
+    docker.log("die", "c");
+    const Duration finished = docker.now;
+    pass_time(2);
+    const Ender ender = log.ender_of("c", started, finished);
+    ++counts[ender];
+    EXPECT_NE(ender, is_stopped ? Ender::kItself : Ender::kDocker) << seed;
+    EXPECT_TRUE(has_gap || ender != Ender::kUnsure) << seed;
+  }
+  EXPECT_THAT(counts, testing::SizeIs(3));
+}
+
+TEST(AppsEndings, AGapLongBeforeItsEndDoesNotRepeatATasksWork) {
+  EventBuffer docker;
+  EventLog log;
+  const Duration started = docker.now - seconds(3600);
+  docker.log("exec_start", "other");
+  for (int each = 0; each < 31; ++each) docker.poll(log);
+  docker.log("die", "c");
+  const Duration finished = docker.now;
+  docker.poll(log);
+  EXPECT_EQ(log.ender_of("c", started, finished), Ender::kItself);
+}
+
+TEST(AppsEndings, AServerThatIsDoneIsWarnedOfAndDoesNotCountAsRunning) {
+  const auto view_of = [](const DockerView& docker) { return applications_in(docker, seconds(9000)).at("shop").at(0); };
+  DockerView seed{{supervised(RestartCondition::kOnFailure)}, {ended(TaskState::kComplete)}};
+  seed.services[0].task.has_restart_policy = true;
+  AppReport app;
+  app.services = {view_of(seed)};
+  EXPECT_EQ(std::tuple(app.running(), app.desired(), app.done()), std::tuple(0U, 0U, 1U));
+  EXPECT_FALSE(app.has_warnings());
+  std::vector<DockerView> servers(4, seed);
+  servers[0].tasks[0].open_ports = {5432};
+  servers[1].tasks[0].status_time = seconds(3600);
+  servers[2].services[0].task.has_health_check = true;
+  servers[3].services[0].labels[kExposeLabel] = "5432";
+  for (DockerView& docker : servers) {
+    EXPECT_EQ(view_of(docker).commands[warning_code::kServerDone], "terrace apps restart shop seed");
+    const Json marked = done_spec(docker.services[0], slots_of({docker.tasks.data()}, false), {}).value();
+    docker.services[0].labels = parse_service_spec(marked).labels;
+    docker.tasks.clear();
+    EXPECT_TRUE(view_of(docker).warnings.contains(warning_code::kServerDone));
+  }
+}
+
+TEST(AppsEndings, AWorkerReportsWhoHasEndedATask) {
   WorkerReport report;
   report.enders = {{"a", Ender::kItself}, {"b", Ender::kDocker}, {"c", Ender::kUnsure}};
   report.open_ports = {{"d", {80}}};

@@ -58,7 +58,7 @@ class PortCheckOfOneTask : public testing::Test {
 TEST_F(PortCheckOfOneTask, TheOldestContainerGetsItsEnderAmongManyThatHaveExited) {
   network_.otherwise([](const HttpRequest& request) -> HttpResult {
     const auto has = [&](const char* text) { return request.url.find(text) != std::string::npos; };
-    nlohmann::json body{{"Action", "die"}, {"SystemTime", "2027-01-01T00:01:00Z"}};
+    nlohmann::json body;
     body["State"]["FinishedAt"] = has("/containers/oldest/") ? "2027-01-01T00:00:50Z" : "2027-01-01T00:00:00Z";
     if (has("/containers/json")) body = nlohmann::json::array();
     for (int each = 300; each >= 0 && has("/containers/json"); --each) {
@@ -68,13 +68,35 @@ TEST_F(PortCheckOfOneTask, TheOldestContainerGetsItsEnderAmongManyThatHaveExited
     if (!has("/_ping")) request.on_body(body.dump());
     return HttpResponse{200, {}, ""};
   });
-  ExitWatch watch(docker_, files_, "/");
+  VirtualClock clock;
+  ExitWatch watch(docker_, clock, files_, "/");
   WorkerReport report;
   for (const int second : {0, 4}) {
-    ASSERT_TRUE(loop_.run(watch.update(report, std::chrono::seconds(second))).ok());
+    clock.advance(std::chrono::seconds(second));
+    ASSERT_TRUE(loop_.run(watch.update(report)).ok());
     EXPECT_EQ(parse_worker_report(to_text(report)).enders.value().contains("oldest"), second > 0);
   }
   EXPECT_TRUE(report.exits.contains("oldest"));
+}
+
+TEST_F(PortCheckOfOneTask, AKillForMemoryIsNoEndOfTheWorkAndAnExitedTaskKeepsItsPorts) {
+  network_.otherwise([](const HttpRequest& request) -> HttpResult {
+    const auto has = [&](const char* text) { return request.url.find(text) != std::string::npos; };
+    nlohmann::json body = {{"State", {{"OOMKilled", true}, {"ExitCode", has("/containers/script/") ? 0 : 137}}}};
+    if (has("/containers/json")) body = nlohmann::json::array();
+    for (const char* id : {"script", "program"}) {
+      if (has("exited")) body.push_back({{"Id", id}, {"Labels", {{kTaskIdLabel, id}}}});
+    }
+    if (!has("/_ping")) request.on_body(body.dump());
+    return HttpResponse{200, {}, ""};
+  });
+  ExitWatch watch(docker_, clock_, files_, "/");
+  WorkerReport report;
+  report.open_ports = {{"script", {80}}, {"removed", {80}}};
+  ASSERT_TRUE(loop_.run(watch.update(report)).ok());
+  ASSERT_TRUE(loop_.run(check_.update_starts(report, Duration{0})).ok());
+  EXPECT_EQ(report.enders, (std::map<std::string, Ender>{{"program", Ender::kItself}, {"script", Ender::kDocker}}));
+  EXPECT_THAT(report.open_ports, ElementsAre(Key("script")));
 }
 
 TEST_F(PortCheckOfOneTask, ReadsOpenPortsOnceInHalfAMinute) {

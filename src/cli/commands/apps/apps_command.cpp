@@ -24,6 +24,10 @@ std::string tasks_of(uint64_t running, uint64_t desired) {
   return fmt::format("{}/{}", running, desired);
 }
 
+std::string tasks_of(const AppReport& app) {
+  return tasks_of(app.running(), app.desired()) + (app.done() == 0 ? "" : fmt::format(", {} done", app.done()));
+}
+
 // A restore or a move takes the replicas of a service away, and so it lacks none.
 bool is_stopped(const ServiceView& service) {
   return service.desired == 0 && service.warnings.contains(warning_code::kStopped);
@@ -31,7 +35,8 @@ bool is_stopped(const ServiceView& service) {
 
 std::string state_of(const AppReport& app) {
   const bool has_stopped = app.desired() == 0 && std::ranges::any_of(app.services, is_stopped);
-  return app.state == AppState::kRunning && has_stopped ? "stopped" : to_string(app.state);
+  if (app.state != AppState::kRunning) return to_string(app.state);
+  return has_stopped ? "stopped" : app.desired() == 0 && app.done() > 0 ? "done" : "running";
 }
 
 Status<> print_apps(Context& context, const Apps& apps, bool json) {
@@ -40,7 +45,7 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
   if (!json && !report.applications.empty()) {
     std::vector<std::vector<std::string>> rows = {{"NAME", "VERSION", "STATE", "TASKS", "FROM", "SINCE"}};
     for (const AppReport& each : report.applications)
-      rows.push_back({each.name, each.version, state_of(each), tasks_of(each.running(), each.desired()), each.who,
+      rows.push_back({each.name, each.version, state_of(each), tasks_of(each), each.who,
                       age_text(each.since, whole_seconds(context.clock.wall()))});
     context.print(table_text(rows, context.terminal.color()));
   }

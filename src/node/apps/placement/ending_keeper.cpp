@@ -59,6 +59,7 @@ std::optional<nlohmann::json> done_spec(const Service& service, const std::vecto
   if (!are_done && !service.labels.contains(kDoneLabel)) return std::nullopt;
   nlohmann::json spec = service.spec;
   spec["Labels"].emplace(kDoneLabel, std::to_string(service.replicas));
+  if (looks_like_server(service, slots)) spec["Labels"][kDoneServerLabel] = "true";
   // The tasks have the output, so they stay while they can. But Docker runs a task again once its node has left, or
   // the service has another registry login.
   const auto is_kept = [&](const Slot& slot) { return ready_nodes.contains(slot.task->node_id); };

@@ -6,10 +6,13 @@
 #include "compose/https_label.h"
 #include "docker/labels.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/apps/tasks/volume_lock.h"
 
 namespace terrace::node {
 
 namespace {
+
+constexpr Duration kLongestWork = std::chrono::minutes(10);
 
 // A service that an older leader has deployed has no label, and its tasks may have ended long ago.
 bool is_supervised(const Service& service) {
@@ -66,6 +69,21 @@ bool has_not_run(const SwarmTask& task) {
 
 bool is_done(const Service& service, const SwarmTask& task) {
   return task.state == TaskState::kComplete && ending_with_zero(service, task) == Ending::kDone;
+}
+
+bool looks_like_server(const Service& service, const std::vector<Slot>& slots) {
+  if (service.is_job()) return false;
+  const bool has_ports =
+      service.labels.contains(kExposeLabel) ||
+      std::ranges::any_of(service.ports, [&](const ServicePort& port) { return !is_lock(service, port); });
+  const bool is_one_off = service.task.restart == RestartCondition::kNone;
+  const auto was_server = [&](const Slot& slot) {
+    const SwarmTask& task = *slot.task;
+    return is_done(service, task) &&
+           (has_ports || !task.open_ports.empty() ||
+            (!is_one_off && (service.task.has_health_check || task.status_time - task.created >= kLongestWork)));
+  };
+  return service.labels.contains(kDoneServerLabel) || std::ranges::any_of(slots, was_server);
 }
 
 void run_again(nlohmann::json& spec) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "node/apps/tasks/slots.h"
 
@@ -10,6 +11,8 @@ namespace terrace::node {
 
 // The value of kSupervisedLabel on a service that another one needs healthy.
 inline constexpr const char* kNeededServer = "server";
+// Keeps the result of looks_like_server() after the tasks are gone. Like kDoneLabel, it is no part of a rendering's id.
+inline constexpr const char* kDoneServerLabel = "terrace.done-server";
 
 enum class Ending : uint8_t {
   kNone,  // the slot has a task, or is not judged
@@ -29,6 +32,9 @@ bool has_not_run(const SwarmTask& task);
 
 // Returns whether a task has exited with 0, and that is the end of its work.
 bool is_done(const Service& service, const SwarmTask& task);
+
+// Returns whether a service that is done, or one of its replicas, was probably meant to keep running.
+bool looks_like_server(const Service& service, const std::vector<Slot>& slots);
 
 // Changes a spec so that Docker replaces the tasks that have ended. One that fails at once does not pause that.
 void run_again(nlohmann::json& spec);

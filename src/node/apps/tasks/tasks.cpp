@@ -297,6 +297,14 @@ void add_progress(ServiceView& view, const Service& service, const Tasks& tasks,
   view.retries = label_number(service.labels, kRetriesLabel);
 }
 
+void warn_of_ended_server(ServiceView& view, const std::string& app) {
+  view.warnings[warning_code::kServerDone] = fmt::format(
+      "{} has ended with 0, and stays down. It looks like a server: it had a port or a health check, or ran for long. "
+      "To keep it running, set restart: always, and keep its program in the foreground.",
+      view.name);
+  view.commands[warning_code::kServerDone] = fmt::format("terrace apps restart {} {}", app, view.name);
+}
+
 ServiceView view_of(const Service& service, const TaskIndex& index, Duration now) {
   const Labels& labels = service.labels;
   const Tasks tasks(service, index, now);
@@ -352,6 +360,7 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
   }
   if (view.phase == ServicePhase::kStarting) set_phase(view, service, tasks, now);
   add_progress(view, service, tasks, now);
+  if (looks_like_server(service, tasks.slots())) warn_of_ended_server(view, service.app);
   if (!service.task.has_restart_policy && !service.is_job() && view.hosts.empty() && tasks.has_completed())
     view.warnings[warning_code::kRepeats] = fmt::format(
         "{} has ended with 0, and was started again, because an earlier terrace has deployed it without \"restart\". "
