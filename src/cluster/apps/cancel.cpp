@@ -157,7 +157,6 @@ Result<PendingRequest> request_cancel(Apps& apps, const std::string& app, const 
   TRY(checked(app::check_app_name(app)));
   const AppsReport report = TRY(apps.report());
   if (report.time.empty()) TRY(apps.require_recent(report));
-  if (!report.features.contains(feature::kCancel)) return agent_too_old("\"terrace apps cancel\"");
   std::vector<PendingRequest> requests = report.requests;
   std::ranges::move(TRY(unreported_requests(apps, report, app)), std::back_inserter(requests));
   std::erase_if(requests,

@@ -208,7 +208,6 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  if (!all.features.contains(feature::kRestart)) return agent_too_old("a restart");
   TRY(check_not_left_stopped(all, app));
   const std::vector<std::string> names = TRY(services_to_restart(apps.reporter, report, service));
   const Change change = apps.new_change("restart", joined(names));

@@ -95,7 +95,6 @@ class DeployChecks {
         warn(each.summary + ". " + each.detail);
     }
     TRY(check_lost_listing());
-    warn_of_old_leader();
     warn_of_separate_copies();
     warn_of_volumes();
     TRY(check_stored_secrets());
@@ -117,26 +116,6 @@ class DeployChecks {
   }
 
   void warn(std::string text) { plan_.warn(apps_.reporter, std::move(text)); }
-
-  void warn_of_old_leader() {
-    const app::AppServices services = app::read_services(composition_);
-    const auto waits_for = [&](app::Condition condition) {
-      return std::ranges::any_of(services, [&](const auto& each) {
-        return std::ranges::count(each.second.dependencies | std::views::values, condition) > 0;
-      });
-    };
-    if (app::leader_lacks(report_, feature::kHealthyOrder) && waits_for(app::Condition::kHealthy)) {
-      warn("The swarm leader's agent is too old to wait for service_healthy. Run \"terrace roll etcd\".");
-    } else if (app::leader_lacks(report_, feature::kComposeRules) && waits_for(app::Condition::kStarted)) {
-      warn("The swarm leader's agent is too old to order services by a plain depends_on. Run \"terrace roll etcd\".");
-    }
-    if (!app::leader_lacks(report_, feature::kVolumeCopies)) return;
-    const app::VolumeUsers users = app::users_in(composition_, app_.name, {});
-    if (app::groups_of(users).size() < users.size())
-      warn(
-          "The swarm leader's agent is too old to place services together that share a volume. Run \"terrace roll "
-          "etcd\".");
-  }
 
   // The warnings of the files don't know the scales.
   void warn_of_separate_copies() {

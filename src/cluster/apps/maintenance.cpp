@@ -29,14 +29,9 @@ Result<std::string> read_maintenance_page(FileSystem& files, const std::string& 
 Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_on, const std::string& page) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  if (!all.features.contains(feature::kMaintenance)) return agent_too_old("a maintenance page");
   if (is_on && report.hosts().empty())
     return refuse(app + " has no public address",
                   "Only a service with the label terrace.https gets a maintenance page.");
-  if (is_on && !all.old_proxies.empty())
-    return refuse("Some workers can't show a maintenance page",
-                  fmt::format("The agent of {} is too old, or has not reported yet. Run \"terrace roll worker\".",
-                              some_of({all.old_proxies.begin(), all.old_proxies.end()})));
   const Change change = apps.new_change("maintenance", is_on ? "on" : "off");
   TRY(apps.edit_desired(app, [&](DesiredApp& desired) -> Status<> {
     if (desired.request.empty() || desired.is_removed)

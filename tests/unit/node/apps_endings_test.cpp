@@ -69,13 +69,10 @@ TEST(AppsEndings, OnlyATaskThatHasEndedByItselfStaysEnded) {
   EXPECT_EQ(ending(never, {ended(TaskState::kRejected)}), Ending::kStopped);
 }
 
-TEST(AppsEndings, OlderAgentsAndTheirServicesEndAsBefore) {
+TEST(AppsEndings, AServiceOfVersion030EndsAsBefore) {
   Service service = supervised(RestartCondition::kOnFailure);
-  EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kOldAgent)}), Ending::kDone);
-  service.labels[kSupervisedLabel] = kDefaultRestart;
-  EXPECT_EQ(ending(service, {ended(TaskState::kComplete, Ender::kOldAgent)}), Ending::kStopped);
   service.labels.erase(kSupervisedLabel);
-  for (const Ender ender : {Ender::kNotTold, Ender::kUnsure, Ender::kOldAgent})
+  for (const Ender ender : {Ender::kNotTold, Ender::kUnsure})
     EXPECT_EQ(ending(service, {ended(TaskState::kComplete, ender)}), Ending::kDone);
 }
 

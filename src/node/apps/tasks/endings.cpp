@@ -14,7 +14,7 @@ namespace {
 
 constexpr Duration kLongestWork = std::chrono::minutes(10);
 
-// A service that an older leader has deployed has no label, and its tasks may have ended long ago.
+// A service that 0.3.0 or earlier has deployed has no label, and its tasks may have ended long ago.
 bool is_supervised(const Service& service) {
   return service.labels.contains(kSupervisedLabel) || service.labels.contains(compose::kHttpsLabel);
 }
@@ -24,10 +24,7 @@ Ending ending_with_zero(const Service& service, const SwarmTask& task) {
   if (service.task.restart == RestartCondition::kAny) return Ending::kNone;
   if (is_never_done(service) || task.ender == Ender::kDocker) return Ending::kStopped;
   if (task.ender == Ender::kItself || !is_supervised(service)) return Ending::kDone;
-  if (task.ender == Ender::kNotTold) return Ending::kUndecided;
-  // With an older agent, each service ends as it did before.
-  const bool is_stated = label_text(service.labels, kSupervisedLabel) == kStatedRestart;
-  return task.ender == Ender::kOldAgent && is_stated ? Ending::kDone : Ending::kStopped;
+  return task.ender == Ender::kNotTold ? Ending::kUndecided : Ending::kStopped;
 }
 
 // Docker keeps five tasks of a slot. If all are failures, nothing shows that a drain has taken a retry.

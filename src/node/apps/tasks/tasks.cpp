@@ -156,8 +156,7 @@ class Tasks {
   // Returns whether a task has exited with 0, and Docker was not seen to stop it.
   bool has_completed() const {
     return std::ranges::any_of(tasks_, [&](const SwarmTask* task) {
-      return task->state == TaskState::kComplete && is_current(*task) &&
-             (task->ender == Ender::kItself || task->ender == Ender::kOldAgent);
+      return task->state == TaskState::kComplete && is_current(*task) && task->ender == Ender::kItself;
     });
   }
 
