@@ -11,7 +11,6 @@
 #include "node/apps/data/writer_pause.h"
 #include "node/apps/leader_terms.h"
 #include "node/apps/placement/handover.h"
-#include "node/apps/worker_reporter.h"
 #include "node/exporter.h"
 #include "node/program.h"
 #include "node/proxy/proxy.h"
@@ -25,6 +24,7 @@
 #include "node/swarm/role_endpoint.h"
 #include "node/swarm/swarm_agent.h"
 #include "node/updates/reboot_trial.h"
+#include "node/worker/worker_reporter.h"
 
 namespace terrace::node {
 

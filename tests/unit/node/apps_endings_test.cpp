@@ -11,12 +11,12 @@
 #include "base/json_fields.h"
 #include "compose/https_label.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/event_log.h"
 #include "node/apps/placement/ending_keeper.h"
 #include "node/apps/registry/images.h"
 #include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/start_watch.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/worker/event_log.h"
 
 namespace terrace::node::endings_test {
 

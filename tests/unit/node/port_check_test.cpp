@@ -1,12 +1,12 @@
 // Tests what a worker reads from Docker and /proc to find closed ports, and who has ended a task.
-#include "node/apps/port_check.h"
+#include "node/worker/port_check.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/curl_network.h"
 #include "docker/labels.h"
-#include "node/apps/exit_watch.h"
+#include "node/worker/exit_watch.h"
 #include "support/memory_file_system.h"
 #include "support/scripted_network.h"
 

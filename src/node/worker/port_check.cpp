@@ -1,4 +1,4 @@
-#include "node/apps/port_check.h"
+#include "node/worker/port_check.h"
 
 #include <fmt/format.h>
 

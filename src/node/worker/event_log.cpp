@@ -1,4 +1,4 @@
-#include "node/apps/event_log.h"
+#include "node/worker/event_log.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "node/apps/exit_watch.h"
+#include "node/worker/exit_watch.h"
 
 #include <algorithm>
 #include <chrono>

@@ -8,8 +8,6 @@
 #include <vector>
 
 #include "base/loop.h"
-#include "node/apps/exit_watch.h"
-#include "node/apps/port_check.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/worker_report.h"
 #include "node/apps/volumes/inventory.h"
@@ -18,6 +16,8 @@
 #include "node/proxy/proxy.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
+#include "node/worker/exit_watch.h"
+#include "node/worker/port_check.h"
 
 namespace terrace::node {
 

@@ -1,4 +1,4 @@
-#include "node/apps/worker_reporter.h"
+#include "node/worker/worker_reporter.h"
 
 #include "base/json_fields.h"
 #include "docker/labels.h"

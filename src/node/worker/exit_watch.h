@@ -7,9 +7,9 @@
 
 #include "base/clock.h"
 #include "base/file_system.h"
-#include "node/apps/event_log.h"
 #include "node/apps/tasks/worker_report.h"
 #include "node/swarm/docker_engine.h"
+#include "node/worker/event_log.h"
 
 namespace terrace::node {
 
