@@ -9,7 +9,7 @@
 
 namespace terrace::cluster {
 
-// Returns null if the request neither waits nor runs, or if the report is that of an older agent.
+// Returns null if the request neither waits nor runs.
 const PendingRequest* find_request(const AppsReport& report, const std::string& app, const std::string& id);
 
 // Returns the requests that `request` waits for, and then those that they wait for.

@@ -49,8 +49,6 @@ inline constexpr const char* kNudgesLabel = "terrace.nudges";
 
 // Marks a run's service and container.
 inline constexpr const char* kRunLabel = "terrace.run";
-// The id of the idle service that a run's service stands for. Only older agents read it.
-inline constexpr const char* kRunOfLabel = "terrace.run-of";
 // Marks a run that copies or deletes the volumes of an application. It leaves no data of its own.
 inline constexpr const char* kDataRunLabel = "terrace.data-run";
 

@@ -40,9 +40,8 @@ const char* state_word(TaskState state);
 enum class Ender : uint8_t {
   kNotTold,
   kItself,
-  kDocker,    // or its node
-  kUnsure,    // its node can't tell
-  kOldAgent,  // its node's agent never tells
+  kDocker,  // or its node
+  kUnsure,  // its node can't tell
 };
 
 struct TaskAddress {

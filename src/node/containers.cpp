@@ -28,13 +28,6 @@ std::string swarm_name(const SwarmView& view) {
   return view.engine.swarm + "/" + std::to_string(view.record ? view.record->generation : 0);
 }
 
-// A manager that does not respond can't become the leader now, and an older agent rejects such a version.
-bool all_have_secret_variables(const SwarmView& view) {
-  return std::ranges::all_of(view.peers, [](const SwarmPeer& peer) {
-    return !peer.is_etcd() || peer.contact == Contact::kNone || peer.has_secret_variables;
-  });
-}
-
 }  // namespace
 
 Containers::Containers(const Parts& parts)
@@ -68,26 +61,10 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  terms_.emplace(Applications::Parts{effects.loop,
-                                     effects.clock,
-                                     effects.files,
-                                     effects.random,
-                                     processes_,
-                                     effects.network,
-                                     parts.client,
-                                     store_,
-                                     parts.etcd,
-                                     docker_,
-                                     parts.settings,
-                                     parts.root,
-                                     log_,
-                                     parts.groups,
-                                     parts.activity,
-                                     *parts.watch,
-                                     [this] { return agent_.view().state_in_etcd; },
-                                     [this] { return swarm_name(agent_.view()); },
-                                     [this] { agent_.hurry(); },
-                                     [this] { return all_have_secret_variables(agent_.view()); }});
+  terms_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
+                                     effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
+                                     parts.root, log_, parts.groups, parts.activity, *parts.watch,
+                                     [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
 }
 
 Task<void> Containers::run() {
@@ -285,7 +262,6 @@ bool Containers::health(nlohmann::json& document) const {
                                           {"nodes", ready_nodes(engine)},
                                           {"leaving", to_string(view.leaving)},
                                           {"empty", is_empty_},
-                                          {"state_in", view.state_in_etcd ? "etcd" : "bucket"},
                                           {"generation", view.record ? view.record->generation : 0}};
   if (proxy_ && proxy_->is_on())
     document["proxy"] = {{"running", proxy_->is_running()}, {"in_service", proxy_->is_in_service()}};

@@ -144,7 +144,6 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("data", report.data);
   fields.optional("features", report.features);
   fields.optional("lagging_proxies", report.lagging_proxies);
-  fields.optional("old_proxies", report.old_proxies);
   fields.optional("architectures", report.architectures);
   fields.optional("usage", report.usage);
   fields.optional("requests", report.requests);

@@ -49,7 +49,7 @@ struct CrashLoop {
 struct ServiceView {
   std::string name;  // as in the Compose file
   std::string image;
-  std::optional<std::string> digest;  // empty if the image is not pinned; nullopt in the reports of older agents
+  std::optional<std::string> digest;  // empty if the image is not pinned; reports from before 0.4.0 may lack it
   std::vector<std::string> ports;     // "5080 -> 5000/tcp"
   std::vector<std::string> hosts;     // its public names
   std::string version;                // of the application
@@ -115,7 +115,7 @@ struct AppReport {
   std::string why;        // the reason of that failure
   bool is_ended = false;  // the request has reached a final state
   std::vector<ServiceView> services;
-  std::optional<std::vector<Run>> runs = {};    // the oldest first; nullopt in the reports of older agents
+  std::optional<std::vector<Run>> runs = {};    // the oldest first; reports from before 0.4.0 may lack it
   std::string failed_task = {};                 // whose output may explain `why`
   std::set<std::string> rejected_secrets = {};  // whose latest values failed, so that the tasks have earlier ones
   bool has_lost_listing = false;                // it was listed, and the list is gone; see DesiredApp::unlists
@@ -138,45 +138,26 @@ struct AppReport {
   bool is_overdue(int64_t now) const;
 };
 
-// What the agent of the swarm leader can do, and older ones can't.
-namespace feature {
-inline constexpr const char* kVerifiedUrls = "verified_urls";  // RotationRequest::verified
-inline constexpr const char* kHistory = "history";
-inline constexpr const char* kRestart = "restart";
-inline constexpr const char* kMaintenance = "maintenance";
-inline constexpr const char* kRequestLogs = "request_logs";
-inline constexpr const char* kVolumeCopies = "volume_copies";        // it places volumes, and knows their single copies
-inline constexpr const char* kHealthyOrder = "healthy_order";        // depends_on with service_healthy
-inline constexpr const char* kComposeRules = "compose_rules";        // each depends_on, and services that end
-inline constexpr const char* kImport = "import";                     // DataRequest::imported
-inline constexpr const char* kFolderVolumes = "folder_volumes";      // it erases no folder through a volume's name
-inline constexpr const char* kCancel = "cancel";                     // and AppsReport::requests
-inline constexpr const char* kEntrypoint = "entrypoint";             // RunRequest::entrypoint
-inline constexpr const char* kDatabaseParts = "database_parts";      // AppSecret::part
-inline constexpr const char* kSecretVariables = "secret_variables";  // the agents of all managers have it
-}  // namespace feature
-
 struct AppsReport {
   std::string time;  // RFC 3339
   std::vector<AppReport> applications;
   std::vector<std::string> problems;                   // whole sentences about unreachable nodes and invalid input
   std::vector<std::string> instances = {};             // that run tasks
-  std::optional<NodeVolumes> volumes = {};             // nullopt in the reports of older agents
+  std::optional<NodeVolumes> volumes = {};             // reports from before 0.4.0 may lack it
   std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
   std::optional<std::set<std::string>> prepared = {};  // see prepared_instances()
-  std::optional<std::vector<std::string>> more_domains = {};  // nullopt if the agent knows no paths or redirects either
+  std::optional<std::vector<std::string>> more_domains = {};  // nullopt as above
   std::string blocked = {};  // a sentence, if no application is changed until an object in the bucket can be read
-  std::set<std::string> objects = {};   // the keys of the leader's own records that have been written
-  std::optional<DataReport> data = {};  // nullopt in the reports of older agents, and while the leader can't tell
-  std::set<std::string> features = {};
+  std::set<std::string> objects = {};          // the keys of the leader's own records that have been written
+  std::optional<DataReport> data = {};         // nullopt while the leader can't tell
+  std::set<std::string> features = {};         // a constant list, by which commands tell the agent's version
   std::set<std::string> lagging_proxies = {};  // the workers that take requests, and have not loaded the routes yet
-  std::set<std::string> old_proxies = {};      // those whose agents do not tell
   std::set<std::string> architectures = {};    // of the workers: "amd64", "arm64"
-  std::optional<Usage> usage = {};             // nullopt in the reports of older agents
+  std::optional<Usage> usage = {};             // reports from before 0.4.0 may lack it
   std::vector<PendingRequest> requests = {};   // the oldest first
 };
 
-// Returns the entry of AppsReport::problems for an unreachable node. Released agents report such a node by this text
+// Returns the entry of AppsReport::problems for an unreachable node. 0.4.0 reports such a node by this text
 // alone, so the wording is part of the report's format.
 std::string node_down_text(const std::string& instance, bool is_manager);
 

@@ -8,7 +8,7 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kOutputRests = {"more", "not_yet", "nothing", "unreachable", "old_agent", "lost"};
+constexpr std::array kOutputRests = {"more", "not_yet", "nothing", "unreachable", "lost"};
 
 }  // namespace
 

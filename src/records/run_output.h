@@ -28,11 +28,10 @@ struct OutputPage {
     kNotYet,       // the task still runs
     kNothing,      // the task has ended, and this was all
     kUnreachable,  // unknown for now
-    kOldAgent,     // unknown, because the agent of the task's node has no pages
     kLost,
   };
   Rest rest = Rest::kLost;
-  std::string why = {};  // sentences, for the last three
+  std::string why = {};  // sentences, for the last two
   std::vector<OutputPiece> pieces = {};
   uint64_t next = 0;
 };

@@ -43,14 +43,14 @@ struct SwarmMembership {
 struct SwarmStatus {
   std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
   Leaving leaving = Leaving::kNo;
-  bool has_secret_variables = false;  // its agent can deploy them
+  bool has_secret_variables = false;  // always set, because a leader of 0.4.0 asks for it
   bool operator==(const SwarmStatus&) const = default;
 };
 
 // Returns an empty string for kNo.
 const char* to_string(Leaving leaving);
 
-// The object in the bucket. It has no state after old agents have returned, which keep that in etcd.
+// The object in the bucket. Agents up to 0.4.0 have emptied it when one of 0.1.0 returned.
 struct SwarmObject {
   std::optional<SwarmState> state;
 };

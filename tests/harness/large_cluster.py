@@ -40,7 +40,7 @@ class LargeCluster:
         for name, document in {
             "status": {"time": now, "cluster_id": "1", "leader": "1", "members": members},
             "machines": {"machines": machines},
-            "apps/status": {"time": now, "applications": [], "problems": [], "instances": []},
+            "apps/status": {"time": now, "applications": [], "problems": [], "instances": [], "features": ["cancel"]},
         }.items():
             bucket = f"{world.ACCOUNT}-harbor-cloudinit"
             self.s3.put_object(Bucket=bucket, Key=f"etcd/{name}.json", Body=json.dumps(document))

@@ -11,7 +11,7 @@ import tempfile
 import user_cache
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-LAST = "f5ff2612"  # the last release
+LAST = "dd200da5"  # the last release
 
 
 def etcd(version: str) -> pathlib.Path:
@@ -58,12 +58,10 @@ def build(commit: str, folder: pathlib.Path) -> None:
         source, programs = pathlib.Path(work, "source"), pathlib.Path(work, "programs")
         subprocess.run(["git", "clone", "--quiet", "--shared", "--no-checkout", ROOT, source], check=True)
         subprocess.run(["git", "checkout", "--quiet", "--detach", commit], cwd=source, check=True)
-        # The compiler's cache has the last release from its own checks. Others compile fastest without optimisation.
-        preset = "release" if commit == LAST else "dev"
-        build_clone(source, preset)
+        build_clone(source, "release")  # the compiler's cache has the last release from its own checks
         programs.mkdir()
         for name in ("terrace", "terraced", "terraced.tar.gz"):
-            shutil.copy(source / "build" / preset / name, programs)
+            shutil.copy(source / "build/release" / name, programs)
         programs.rename(folder)
 
 

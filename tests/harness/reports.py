@@ -8,6 +8,7 @@ from typing import Any
 import world
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
+SUPPORTED = {"features": ["cancel"]}  # marks a report of the swarm as one of 0.4.0 or later
 
 
 def ago(seconds: float, form: str = "%Y-%m-%dT%H:%M:%SZ") -> str:
@@ -26,6 +27,8 @@ class Reports:
         return [node["id"] for node in json.loads(self.terrace("nodes", "-json", role))]
 
     def put(self, key: str, document: object) -> None:
+        if key == "apps/status" and isinstance(document, dict):
+            document = SUPPORTED | document
         self.s3.put_object(Bucket=BUCKET, Key=f"etcd/{key}.json", Body=json.dumps(document))
 
     def report(

@@ -291,7 +291,7 @@ class BlankMember(BootCase):
 
 
 class ReleasedNodes(BootCase):
-    """Nodes that booted with the units and the agent of a release get today's, and the release's again."""
+    """Nodes that booted with the units and the agent of the last release get today's, and the release's again."""
 
     def use(self, files: pathlib.Path, agent: pathlib.Path) -> None:
         etcd_env = (self.cluster / ETCD_ENV).read_text()
@@ -311,10 +311,9 @@ class ReleasedNodes(BootCase):
         self.one.until_well(1)
 
     def test_every_order_of_files_and_agents(self) -> None:
-        releases.etcd("3.5.36")  # the release's; the lab's registry gets the versions that are built at its start
         self.one = one = lab_booted.BootedLab("-empty")
         self.addCleanup(one.close)
-        released = os.fspath(releases.terrace("d128274") / "terrace")
+        released = os.fspath(releases.terrace(releases.LAST) / "terrace")
         old, new = one.cwd / "old", one.cwd / "new"
         for program, folder in (released, old), ("terrace", new):
             folder.mkdir()
@@ -335,9 +334,6 @@ class ReleasedNodes(BootCase):
             self.use(files, agent)
             self.apply_now()
             self.assertEqual(running(), before)
-            if files == agent == new:
-                for node in MEMBER, WORKER:
-                    self.assertIn("daemon.json", self.until_problem(node, "reboot_pending"))
 
         # The client does not survive a reboot of its node.
         self.nothing_is_lost(one)
@@ -351,7 +347,6 @@ class ReleasedNodes(BootCase):
         for node in MEMBER, WORKER:
             self.one.reboot(node)
         self.until_problem(MEMBER, "etcd_image")
-        self.assertIn("daemon.json", self.until_problem(WORKER, "reboot_pending"))
         one.until_well(1)
         self.assertEqual(self.etcd_image(), good)
         self.task()

@@ -9,7 +9,6 @@ import shutil
 import subprocess
 import tempfile
 import time
-from unittest import mock
 
 import lab
 import releases
@@ -85,16 +84,6 @@ class RunOutput(AppsCase):
             shutil.copyfileobj(command.stdout, nowhere)
         self.assertEqual(command.wait(timeout=300), 1)
         self.assertIn(b"limit", command.stderr.read())
-
-    def test_the_last_release_shows_lines_and_fails_unless_they_are_short_text(self) -> None:
-        run = ["exec", lab.TERRACE, "apps", "run", "-cluster=lab"]
-        self.enterContext(mock.patch.object(lab, "TERRACE", str(releases.terrace(releases.LAST) / "terrace")))
-        self.begin_shop("-size=1")
-        self.assertRegex(self.swarm.run(*run, "shop", "web", "echo", "a"), r"(?s)^a\n.*older agent")
-        for script in "seq 30000", "echo a | gzip":
-            self.swarm.run(*run, "shop", "web", "--", "sh", "-c", script, expect=1)
-        self.swarm.run(*run, "shop", "web", "--", "sh", "-c", "exit 7", expect=7)
-        self.swarm.run(*run, "-json", "shop", "web", "echo", "a")
 
     def peaks(self) -> dict[str, int]:
         def peak(node: str) -> int:

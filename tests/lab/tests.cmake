@@ -11,7 +11,7 @@ set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDep
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
-set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromTheRelease FromTheLastRelease
+set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromAnOlderEtcd FromTheLastRelease
   Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys PublicRolls Drill)
 # These start last, so that no long case runs alone at the end.
 set(short_classes DebiansVersions)

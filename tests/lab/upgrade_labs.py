@@ -18,10 +18,8 @@ import swarm
 from polling import until
 
 IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
-RELEASE, OLD_ETCD = "d128274", "3.5.36"
+OLD_ETCD = "3.5.36"
 (NEW_ETCD,) = re.findall(r":v(\S+)", (releases.ROOT / "platform" / IMAGE_FILE).read_text())
-BEFORE_BACKUPS = "9173c602"  # the last release without them
-BEFORE_SNAPSHOTS = "fe732cdc"  # the last release whose workers have ext4
 
 
 def versions(one: lab.Lab) -> list[str | None]:
@@ -73,19 +71,22 @@ exec {releases.etcd(NEW_ETCD)}/etcd "$@"
 
 
 class ReleasedCluster(lab_booted.BootedSwarm):
-    """A cluster that a release makes on nodes that boot, with a web server on each worker."""
+    """A cluster that the last release makes on nodes that boot, with a web server on each worker."""
 
-    def __init__(self, release: str, etcd: str, *options: str) -> None:
-        self.old = str(releases.terrace(release) / "terrace")
+    def __init__(self, etcd: str, *options: str) -> None:
+        self.old = str(releases.terrace(releases.LAST) / "terrace")
+        self.etcd_version = etcd
         for version in (etcd, NEW_ETCD):
             releases.etcd(version)  # the lab's registry has each version in the cache
-        super().__init__("-empty", *options, *["-backups"] * (release not in (RELEASE, BEFORE_BACKUPS)))
+        super().__init__("-empty", *options, "-backups")
 
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
         self.push(swarm.save_image(image, "web:1", ["httpd"], {"etc/answer": b"version 1\n"}))
         self.run("exec", self.old, "new", "clusters/lab", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32")
         self.cwd /= "clusters/lab"
+        etcd_env = self.cwd / IMAGE_FILE
+        etcd_env.write_text(etcd_env.read_text().replace(releases.etcd_version(releases.LAST), self.etcd_version))
         with open(self.cwd / "cluster.tfvars", "a") as values:
             values.write(f"etcd_size = {members}\nworker_size = {{ desired = {workers}, max = {workers} }}\n")
         self.run("exec", self.old, "up", "-auto-approve", "worker")
@@ -113,8 +114,8 @@ class ReleasedCluster(lab_booted.BootedSwarm):
 
 
 class UpgradeCase(lab.LabCase):
-    def create(self, release: str, etcd: str, members: int, workers: int, *options: str) -> None:
-        self.one = ReleasedCluster(release, etcd, *options)
+    def create(self, etcd: str, members: int, workers: int, *options: str) -> None:
+        self.one = ReleasedCluster(etcd, *options)
         self.addCleanup(self.one.close)
         self.one.create(members, workers)
         self.members = members
@@ -150,27 +151,25 @@ class UpgradeCase(lab.LabCase):
         print(f"{len(written)} acknowledged writes are there", flush=True)
 
 
-class DatabaseCase(UpgradeCase):
-    def deploy_database(self, program: str, **settings: object) -> None:
+class BackupsCase(UpgradeCase):
+    def deploy_database(self, program: str) -> None:
         folder = pathlib.Path(self.one.folder.name, "db")
         folder.mkdir(exist_ok=True)
         service = {"image": "web:1", "command": ["httpd", "-f"], "volumes": ["data:/data"], "stop_signal": "SIGKILL"}
-        service |= {"deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}, **settings}
+        service |= {"deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}}
         (folder / "compose.yaml").write_text(json.dumps({"services": {"db": service}, "volumes": {"data": {}}}))
         self.one.run("exec", program, "apps", "deploy", str(folder))
 
-    def roll_workers(self, *flags: str) -> None:
+    def roll_workers(self) -> None:
         one = self.one
         with self.nothing_lost(keeps_tasks=False):
-            one.terrace("roll", "-auto-approve", *flags, "worker")
+            one.terrace("roll", "-auto-approve", "-all", "worker")
         self.assertTrue(all(map(one.runs_new_agent, one.all_nodes())))
         one.terrace("plan", "-detailed-exitcode", "worker")
         answered, failed = one.answers()
         self.assertEqual(failed, [], f"{answered} requests were answered")
         self.assertGreater(answered, 100)
 
-
-class BackupsCase(DatabaseCase):
     def in_volume(self, script: str) -> str:
         return self.one.sh(max(self.one.nodes("worker")), f"cd /var/lib/docker/volumes/db_data/_data && {script}")
 
@@ -195,20 +194,20 @@ class BackupsCase(DatabaseCase):
         self.assertIn("db_data", one.terrace("roll", "-dry-run", "worker"))
         return str(first["id"])
 
-    def reboot_worker(self, file_system: str) -> None:
+    def reboot_worker(self) -> None:
         one = self.one
         self.assertEqual(one.answers()[1], [])
         one.reboot(max(one.nodes("worker")))
         until("the upgraded node runs its new agent", lambda: one.runs_new_agent(max(one.nodes("worker"))), 120)
         one.until_answers(1)
-        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), f"later\n{file_system}\n")
+        self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
         one.ask_any()
 
-    def roll_and_restore(self, first: str, *flags: str) -> None:
+    def roll_and_restore(self, first: str) -> None:
         """The release restores its own backup, and then one of the new agents."""
         one = self.one
-        restore = "exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", *flags, "db"
-        self.roll_workers("-all")
+        restore = "exec", one.old, "apps", "restore", "-auto-approve", "-skip-backup", "-allow-data-loss", "db"
+        self.roll_workers()
         self.assertEqual(self.in_volume("cat mark; stat -f -c %T ."), "later\nbtrfs\n")
         self.assertTrue(self.backs_up_from_snapshot())
         one.run(*restore, first)
@@ -259,7 +258,7 @@ class FromTheLastRelease(BackupsCase):
         until("the agent has restarted", lambda: started().strip() not in ("", before), 180, one.logs)
 
     def test_new_agents_restart_no_task_and_use_the_old_ledger_and_backup(self) -> None:
-        self.create(releases.LAST, releases.etcd_version(releases.LAST), 1, 1, "-https")
+        self.create(releases.etcd_version(releases.LAST), 1, 1, "-https")
         one = self.one
         shop = self.add_shop()
         self.back_up_and_write()
@@ -281,52 +280,13 @@ class FromTheLastRelease(BackupsCase):
         self.assertEqual(self.swarm_tasks(), tasks)
 
         one.terrace("apps", "remove", "-auto-approve", "shop")
-        self.reboot_worker("btrfs")
-        self.roll_and_restore(first, "-allow-data-loss")
-
-
-class FromBeforeSnapshots(BackupsCase):
-    def test_an_old_ledger_and_backup_serve_new_agents(self) -> None:
-        self.create(BEFORE_SNAPSHOTS, releases.etcd_version(BEFORE_SNAPSHOTS), members=1, workers=1)
-        one = self.one
-        self.back_up_and_write()
-        self.upgrade()
-        vault = pathlib.Path(one.folder.name, "vault")
-        vault.mkdir()
-        (vault / "compose.yaml").write_text('services: {web: {image: a, environment: {A: "secret://a"}}}')
-        self.assertIn("too old for secret://", one.run("exec", "terrace", "apps", "deploy", str(vault), expect=1))
-        with self.nothing_lost():
-            one.terrace("roll", "-auto-approve", "etcd")
-            self.deploy_database("terrace")
-        first = self.check_ledger()
-        self.assertFalse(self.backs_up_from_snapshot())  # with the old agent
-        self.reboot_worker("ext2/ext3")
+        self.reboot_worker()
         self.roll_and_restore(first)
 
 
-class FromBeforeBackups(DatabaseCase):
-    def test_old_and_new_agents_work_together_until_all_are_rolled(self) -> None:
-        self.create(BEFORE_BACKUPS, releases.etcd_version(BEFORE_BACKUPS), members=1, workers=1)
-        one = self.one
-        self.deploy_database(one.old)
-        self.upgrade()
-        # The old agent drops these settings.
-        self.deploy_database("terrace", group_add=[1], tmpfs=["/t:mode=700"], security_opt=["no-new-privileges"])
-        with self.nothing_lost():
-            one.terrace("roll", "-auto-approve", "etcd")
-        manager = max(one.nodes())
-        self.assertIn("Heartbeat Period: 30 seconds", one.docker(manager, "info"))
-        until("the missing lock is reported", lambda: "Deploy db again" in one.run("exec", "terrace", "apps"))
-        self.deploy_database("terrace")
-        self.assertNotIn("Deploy db again", one.terrace("apps"))
-        self.assertIn("/udp", one.docker(max(one.nodes("worker")), "ps", "--filter=name=db_db"))
-        one.terrace("apps", "remove", "-auto-approve", "db")
-        self.roll_workers("-allow-data-loss")
-
-
-class FromTheRelease(UpgradeCase):
+class FromAnOlderEtcd(UpgradeCase):
     def start(self, members: int, workers: int) -> None:
-        self.create(RELEASE, OLD_ETCD, members, workers)
+        self.create(OLD_ETCD, members, workers)
         self.assertIn(f"etcd stays at {OLD_ETCD}", self.upgrade())
 
     def upgrade_etcd(self) -> None:

@@ -27,12 +27,6 @@ Result<Rendering, AppProblem> trial_rendering(const std::string& app, Compositio
   return render(app, "trial", std::move(composition), {}, secrets);
 }
 
-// Older agents don't know paths, redirects and timeouts.
-bool has_route_options(const Labels& labels) {
-  return labels.contains(compose::kRedirectLabel) || labels.contains(compose::kHttpsTimeoutLabel) ||
-         label_text(labels, compose::kHttpsLabel).find('/') != std::string::npos;
-}
-
 class Admission {
  public:
   Admission(const std::string& app, const Composition& composition, const AdmissionFacts& facts)
@@ -41,7 +35,6 @@ class Admission {
   Status<AppProblem> run() const {
     if (facts_.scales != nullptr) TRY(check_scales(*facts_.scales));
     if (facts_.applications != nullptr) TRY(check_listing(*facts_.applications));
-    if (facts_.report != nullptr) TRY(check_agents(*facts_.report));
     if (facts_.report != nullptr) TRY(check_ports_are_free(*facts_.report));
     TRY(check_hosts_are_free());
     const std::vector<AppProblem> conflicts = address_conflicts(app_, composition_, facts_.running, facts_.taken);
@@ -80,26 +73,6 @@ class Admission {
     Composition trial = composition_;
     apply_listing(app_, listing, trial);
     return admit_rendering(app_, listing, TRY(trial_rendering(app_, std::move(trial))));
-  }
-
-  Status<AppProblem> check_agents(const AppsReport& report) const {
-    if (report.time.empty()) return {};
-    for (const auto& [name, service] : services_) {
-      if (service.has_secret_variables && leader_lacks(report, feature::kSecretVariables))
-        return Failure{AppProblem{"The agent of a manager is too old for secret:// in a variable", kUpgradeAgents}};
-      if (!report.domain && service.labels.contains(compose::kHttpsLabel))
-        return Failure{leader_too_old("the label terrace.https")};
-      if (!report.more_domains && has_route_options(service.labels))
-        return Failure{leader_too_old("the paths, redirects and timeouts of terrace.https")};
-    }
-    for (const auto& [key, secret] : composition_.secrets) {
-      if (!secret.part.empty() && leader_lacks(report, feature::kDatabaseParts))
-        return Failure{leader_too_old(fmt::format("the secret {}.{}", secret.parameter, secret.part))};
-    }
-    if (leader_lacks(report, feature::kVolumeCopies) &&
-        std::ranges::any_of(users_in(composition_, app_, {}), &VolumeUser::is_colocated))
-      return Failure{leader_too_old(std::string("the label ") + compose::kColocateLabel)};
-    return {};
   }
 
   // Only one application can publish a port on all nodes.
@@ -185,14 +158,6 @@ Status<AppProblem> admit(const std::string& app, const Composition& composition,
 Status<AppProblem> admit_rendering(const std::string& app, const Listing& listing, const Rendering& rendering) {
   if (!is_confined(&listing.app)) return {};
   return check_confined_stack(app, listing, checked_json(rendering.compose), rendering.api_settings);
-}
-
-AppProblem leader_too_old(const std::string& feature) {
-  return {"The agent of the swarm's leader is too old for " + feature, kUpgradeAgents};
-}
-
-bool leader_lacks(const AppsReport& report, const char* feature) {
-  return !report.time.empty() && !report.features.contains(feature);
 }
 
 }  // namespace terrace::inline app

@@ -20,7 +20,7 @@ struct AdmissionFacts {
   const ListedApps* applications = nullptr;
   const HttpsSettings* https = nullptr;
   const Scales* scales = nullptr;
-  const AppsReport* report = nullptr;                   // what the agents can do, and the ports in use
+  const AppsReport* report = nullptr;                   // the ports in use
   std::map<std::string, std::string> host_owners = {};  // the application of each public host
   std::vector<Composition> running = {};                // the versions that it replaces
   ImageArchitectures architectures = {};
@@ -35,11 +35,5 @@ Status<AppProblem> admit(const std::string& app, const Composition& composition,
 // The swarm leader's last check, of the very text that goes to Docker. Fails if the application is confined, and the
 // rendering has anything that confinement does not allow.
 Status<AppProblem> admit_rendering(const std::string& app, const Listing& listing, const Rendering& rendering);
-
-inline constexpr const char* kUpgradeAgents =
-    R"(Run "terrace upgrade" and "terrace up existing", then "terrace roll etcd".)";
-AppProblem leader_too_old(const std::string& feature);
-// Returns whether a leader has reported, and lacks the feature.
-bool leader_lacks(const AppsReport& report, const char* feature);
 
 }  // namespace terrace::inline app

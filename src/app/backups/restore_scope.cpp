@@ -41,7 +41,7 @@ void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& prese
     };
     return scope.is_for_lost ? std::ranges::any_of(present, is_alive) : !scope.only.contains(copy.source);
   });
-  // During a roll, an older agent may take the request. It restores all that the source has.
+  // The request's source keeps only what is restored.
   for (BackupPart& part : source.parts) {
     const uint64_t share = part.bytes / std::max<size_t>(part.volumes.size(), 1);
     std::erase_if(part.volumes, [&](const std::string& volume) {

@@ -35,7 +35,7 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
     package.files[path] = std::move(text);
   }
   for (nlohmann::json& service : project.document["services"]) {
-    // Older agents skip a service with profiles. They would run it without pause.
+    // This was for agents of 0.1.0. It stays, because the name of a version is the hash of these files.
     if (compose::is_scheduled(service)) service["profiles"].push_back("scheduled");
   }
   compose::escape_dollars(project.document);  // the swarm leader substitutes variables in a stored version

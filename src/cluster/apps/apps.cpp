@@ -9,6 +9,7 @@
 #include "base/json_fields.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/data_requests.h"
+#include "cluster/health/agent_version.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/may_change.h"
 #include "cluster/parameters.h"
@@ -106,10 +107,6 @@ Failure<Error> unknown_app(const std::string& app) {
 Failure<Error> unknown_service(const std::string& app, const std::string& service) {
   return refuse(fmt::format("{} has no service {}", app, service),
                 fmt::format("\"terrace apps status {}\" lists them.", app));
-}
-
-Failure<Error> agent_too_old(const std::string& feature) {
-  return refused(app::leader_too_old(feature));
 }
 
 Result<Apps> Apps::open(Directory& directory, const std::optional<std::string>& name, bool changes) {
@@ -222,7 +219,10 @@ Variables Apps::variables(const std::string& app) const {
 }
 
 Result<AppsReport> Apps::report() const {
-  return TRY(run("Reading the state of the applications", kAppsReport.read(store()))).value.value_or(AppsReport());
+  AppsReport latest =
+      TRY(run("Reading the state of the applications", kAppsReport.read(store()))).value.value_or(AppsReport());
+  TRY(require_supported_agents(cluster, latest));
+  return latest;
 }
 
 Result<AppReport> Apps::report_of(const AppsReport& all, const std::string& app, bool may_wait) {

@@ -42,7 +42,6 @@ Result<const ServiceView*> find_service(const AppReport& app, const std::string&
 std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app);
 Failure<Error> unknown_app(const std::string& app);
 Failure<Error> unknown_service(const std::string& app, const std::string& service);
-Failure<Error> agent_too_old(const std::string& feature);
 
 class Apps {
  public:
@@ -68,7 +67,7 @@ class Apps {
   // Returns what the settings and the report tell app::admit(). Both must outlive the result.
   app::AdmissionFacts admission_facts(const AppsReport& report) const;
 
-  // Returns the swarm leader's latest report.
+  // Returns the swarm leader's latest report. Fails if its agent is too old for this terrace.
   Result<AppsReport> report() const;
   // Returns an application's part of it. With `may_wait`, one whose first deploy still waits has an empty report.
   Result<AppReport> report_of(const AppsReport& all, const std::string& app, bool may_wait = false);

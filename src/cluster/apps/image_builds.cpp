@@ -86,7 +86,7 @@ Result<bool> runs_official_images(const Apps& apps, const Buildx& buildx, const 
   return true;
 }
 
-// Older agents don't report the architectures. The workers' instance types also tell them.
+// Without a recent report, the workers' instance types tell the architectures.
 Result<std::set<std::string>> worker_platforms(const Apps& apps, const AppsReport& report) {
   std::set<std::string> names = apps.is_recent(report) ? report.architectures : std::set<std::string>();
   if (names.empty()) {

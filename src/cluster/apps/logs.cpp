@@ -44,7 +44,6 @@ class LogListing {
     const AppReport* found = find_app(report, app);
     if (found != nullptr) app_ = *found;
     app_.name = app;
-    leader_searches_ = report.features.contains(feature::kRequestLogs);
     if (!options_.from_nodes) sources_ = TRY(find_log_sources(apps_, app, app_.version));
     return found != nullptr || !sources_.group.empty() ? Status<>() : unknown_app(app);
   }
@@ -52,7 +51,6 @@ class LogListing {
   Status<> show_requests(const std::string& app, const std::string& service) {
     const AppsReport report = TRY(apps_.report());
     app_ = TRY(apps_.report_of(report, app));
-    if (!report.features.contains(feature::kRequestLogs)) return agent_too_old("-requests");
     if (!service.empty()) TRY(find_service(app_, service));
     LogRequest request = selection(options_.tail);
     request.service = service;
@@ -68,7 +66,7 @@ class LogListing {
     return {app_.name, "", static_cast<uint64_t>(tail), options_.since, "", options_.until, options_.pattern};
   }
 
-  // Neither CloudWatch nor an older agent searches, so show() does.
+  // CloudWatch does not search, so show() does.
   LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
     LogRequest request = selection(app::is_search(selection(0)) ? kMaxLogLines : options_.tail);
     request.service = service;
@@ -107,8 +105,6 @@ class LogListing {
 
   Status<> show(LogReader reader) {
     LogResponse first = TRY(reader.next());
-    if (!leader_searches_ && !reader.uses_group() && app::is_search(selection(0)))
-      apps_.reporter.caution("The swarm leader has an older agent, so only the last MiB of the logs is searched.");
     if (first.lines.empty() && reader.uses_group() && options_.since.empty() && !app::is_search(selection(0)))
       apps_.reporter.note(
           fmt::format("{} has no matching lines. For tasks that ran before {} was added to applications in "
@@ -160,7 +156,6 @@ class LogListing {
   const LogOptions& options_;
   AppReport app_;
   LogSources sources_;
-  bool leader_searches_ = true;
 };
 
 }  // namespace

@@ -10,11 +10,6 @@ namespace {
 constexpr Duration kOutputPatience = std::chrono::minutes(5);  // for a node that reboots, or a new leader
 constexpr Duration kOutputRetryInterval = std::chrono::seconds(2);
 
-// An older agent silently drops lines beyond 1 MiB of Docker's log, where each has a time and its task's labels.
-constexpr uint64_t kSafeLogBytes = 1U << 20U;
-constexpr uint64_t kLogBytesOfLine = 500;
-constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
-
 std::string outcome_sentence(const Run& run) {
   if (run.is_active())
     return fmt::format("The run {} continues. To see its result, run \"terrace apps status {}\".", run.id, run.app);
@@ -27,31 +22,14 @@ Status<> OutputDelivery::deliver(const Run& run) {
   const bool has_started =
       run.state == RunState::kRunning || run.exit_code || (!run.is_active() && !run.instance.empty());
   if (!has_started || is_whole_) return {};
-  if (!lines_ && position_ == 0 && !run.delivers_output) {
-    doubt_ = "The swarm leader has an older agent.";
-    lines_.emplace(run_output(apps_, sources_, run, kMaxLogLines));
-  }
-  if (!lines_) TRY(deliver_pages(run));
-  if (lines_) TRY(deliver_lines(run));
+  TRY(deliver_pages(run));
   return loss_ && run.is_active() ? verdict(run) : Status<>();
 }
 
 Status<> OutputDelivery::verdict(const Run& run) const {
-  if (loss_)
-    return refuse("The output is incomplete",
-                  fmt::format("Standard output ends after {}. {}\n\n{}", count_text(delivered_, "byte"), *loss_,
-                              outcome_sentence(run)));
-  if (!lines_) return {};
-  if (log_bytes_ < kSafeLogBytes && !has_changed_bytes_) {
-    apps_.reporter.caution(doubt_ + " So the output is lines of the log, and includes standard error.");
-    return {};
-  }
-  return refuse(
-      "The output may be incomplete",
-      fmt::format("{} It has only logs, which can lack lines, change binary data, and include standard error. "
-                  "{}\n\nTo get only the result, add -json. To get the output, update the nodes: run \"terrace "
-                  "upgrade\", \"terrace up existing\", and \"terrace roll\" for each role.",
-                  doubt_, outcome_sentence(run)));
+  if (!loss_) return {};
+  return refuse("The output is incomplete", fmt::format("Standard output ends after {}. {}\n\n{}",
+                                                        count_text(delivered_, "byte"), *loss_, outcome_sentence(run)));
 }
 
 // An error that may pass becomes a page.
@@ -76,11 +54,6 @@ Status<> OutputDelivery::deliver_pages(const Run& run) {
     if (page.rest == kMore) continue;
     is_whole_ = page.rest == kNothing;
     if (is_whole_) return {};
-    if (page.rest == kOldAgent && position_ == 0) {
-      doubt_ = page.why;
-      lines_.emplace(run_output(apps_, {}, run, kMaxLogLines));
-      return {};
-    }
     const bool may_pass = page.rest == kNotYet || page.rest == kUnreachable;
     if (page.rest == kUnreachable && run.state != RunState::kLost)
       apps_.reporter.note_once("Waiting for the output. " + page.why);
@@ -92,16 +65,6 @@ Status<> OutputDelivery::deliver_pages(const Run& run) {
     }
     pause(apps_.cluster.loop, apps_.reporter, kOutputRetryInterval);
   }
-}
-
-Status<> OutputDelivery::deliver_lines(const Run& run) {
-  const LogResponse response = TRY(run.is_active() ? lines_->next() : lines_->last(run.ended));
-  OutputPiece piece;
-  for (const LogLine& line : response.lines) piece.bytes += line.text + "\n";
-  log_bytes_ += piece.bytes.size() + (kLogBytesOfLine * response.lines.size());
-  has_changed_bytes_ = has_changed_bytes_ || piece.bytes.find(kReplacementCharacter) != std::string::npos;
-  if (write(piece) && !response.error.empty() && !run.is_active()) loss_ = response.error + ". " + doubt_;
-  return {};
 }
 
 bool OutputDelivery::write(const OutputPiece& piece) {

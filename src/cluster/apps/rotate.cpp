@@ -78,7 +78,6 @@ Result<Rotation> request_rotation(Apps& apps, const std::string& app, std::optio
     return refuse(fmt::format("The database of {} does not exist yet", app), "To see why, run \"terrace apps\".");
   const AppsReport report = TRY(apps.report());
   TRY(apps.require_recent(report));
-  if (verified && !report.features.contains(feature::kVerifiedUrls)) return agent_too_old("-url");
   const RotationRequest request{apps.cluster.random.uuid(), secret.record.current.serial, verified,
                                 apps.cluster.origin()};
   TRY(apps.send(kRotationRequest.of(app), request));

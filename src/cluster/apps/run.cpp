@@ -9,18 +9,15 @@
 
 namespace terrace::cluster {
 
-Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, LogSources* sources) {
+Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, bool delivers_output) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
   TRY(find_service(report, request.service));
   TRY(apps.require_recent(all));
-  if (!report.runs) return agent_too_old("\"terrace apps run\"");
-  if (!request.entrypoint.empty() && !all.features.contains(feature::kEntrypoint)) return agent_too_old("-entrypoint");
-  if (sources != nullptr) *sources = TRY(find_log_sources(apps, app, report.version));
   request.sent = request_time(apps.cluster);
   request.started = request.sent / 1000;
   request.who = apps.cluster.who;
-  request.delivers_output = sources != nullptr;
+  request.delivers_output = delivers_output;
   Run run = request.run(app, apps.cluster.random.uuid().substr(0, 8));
   TRY(apps.send(kRunRequest.of(app).of(run.id), std::move(request)));
   return run;
@@ -34,7 +31,6 @@ const Run* find_run(const AppsReport& report, const std::string& app, const std:
 }
 
 Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
-  bool has_explained = false;
   WaitNotes notes;
   const std::string continues =
       fmt::format("The run {} continues in the cluster. To see its result, run \"terrace apps status {}\". {}", run.id,
@@ -48,9 +44,6 @@ Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
     if (const PendingRequest* own = find_request(report, run.app, run.id)) {
       for (const std::string& line : notes.news(report, *own)) apps.reporter.note(line);
     }
-    const bool is_explained = report.features.contains(feature::kCancel);
-    if (!is_explained && !app->is_ended && run.version.empty() && !std::exchange(has_explained, true))
-      apps.reporter.note("The run waits for the deploy that is in progress.");
     if (output != nullptr) TRY(output->deliver(run));
     return run.is_active() ? Poll::kWaiting : Poll::kDone;
   }));
@@ -62,7 +55,6 @@ Result<std::pair<std::string, std::string>> find_task(Apps& apps, const std::str
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
   const auto& containers = TRY(find_service(report, service))->containers;
-  if (!report.runs) return agent_too_old("\"terrace apps exec\"");
   const auto task = instance.empty() ? containers.begin() : containers.find(instance);
   if (task == containers.end())
     return refuse(fmt::format("No task of {} is running{}", service, instance.empty() ? "" : " on " + instance),

@@ -3,7 +3,6 @@
 
 #include <string>
 #include <vector>
-#include "cluster/apps/logs.h"
 #include "cluster/apps/output_delivery.h"
 #include "records/runs.h"
 
@@ -13,8 +12,7 @@ namespace terrace::cluster {
 const Run* find_run(const AppsReport& report, const std::string& app, const std::string& id);
 
 // Stores the request, which has its service, command and entrypoint.
-// If `sources` is not null, it takes where the run's output will be.
-Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, LogSources* sources);
+Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, bool delivers_output);
 
 // Returns the run when it has ended. Delivers its output, unless `output` is null. After kTimeout and kInterrupted the
 // run continues in the cluster.

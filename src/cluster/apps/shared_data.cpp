@@ -87,14 +87,6 @@ Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsRepor
   return app::shared_uses(own, others);
 }
 
-Result<bool> has_all_versions(const Apps& apps, const std::string& app) {
-  const std::vector<Apps::Version> versions = TRY(apps.versions(app));
-  for (const Apps::Version& version : versions) {
-    if (!TRY(read_deployed(apps, app, version.name))) return false;
-  }
-  return versions.size() < app::kVersionsKept;
-}
-
 Result<std::optional<StorageUse>> find_stored_volume(const Apps& apps, const std::string& app,
                                                      const std::string& volume) {
   for (const Apps::Version& version : TRY(apps.versions(app))) {

@@ -21,9 +21,6 @@ struct NextVersion {
 // Returns the data of other applications that a version would begin to use. An external volume is shared on purpose.
 Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsReport& report, const NextVersion& next);
 
-// Returns whether each version that the application has had is still stored, and can be read.
-Result<bool> has_all_versions(const Apps& apps, const std::string& app);
-
 // Returns a volume as the newest stored version of the application that mounts it has it, or nullopt if none does.
 Result<std::optional<app::StorageUse>> find_stored_volume(const Apps& apps, const std::string& app,
                                                           const std::string& volume);

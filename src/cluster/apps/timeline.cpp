@@ -26,9 +26,6 @@ class TimelineReader {
     if (const std::optional<UpdateHold> hold = read(kUpdateRequest).value_or(UpdateRequest()).hold)
       add({{hold->time_s, "reboot", "", "Updates are held. " + hold->why, "", {hold->who}}});
     add_scaling();
-    const Machines machines = read(kMachines).value_or(Machines());
-    if (std::ranges::count(machines, 0, &Machine::booted) > 0)
-      timeline_.gaps.emplace_back("Some nodes have an older agent. Reboots and outages may be missing.");
     std::ranges::stable_sort(timeline_.events, {}, &ClusterEvent::time);
     return std::move(timeline_);
   }
@@ -62,9 +59,6 @@ class TimelineReader {
       const std::string text = subject_of(each) + (each.why.empty() ? "" : " (" + each.why + ")");
       add({{each.change.time, each.change.action, each.app, text, each.outcome, each.change.origin}});
     }
-    const std::optional<AppsReport> report = read(kAppsReport);
-    if (report && !report->features.contains(feature::kHistory))
-      timeline_.gaps.emplace_back("The swarm leader has an older agent, which records no changes of applications.");
   }
 
   void add_repairs() {
@@ -108,10 +102,7 @@ Result<std::vector<HistoryEntry>> read_history(Apps& apps, const std::string& ap
   Stored<AppHistory> stored = TRY(apps.run("Reading the history", kAppHistory.read(apps.store())));
   std::vector<HistoryEntry> entries = std::move(stored.value).value_or(AppHistory()).entries;
   std::erase_if(entries, [&](const HistoryEntry& each) { return each.app != app; });
-  const bool is_recorded = report.time.empty() || report.features.contains(feature::kHistory);
   if (entries.empty()) TRY(apps.report_of(report, app));
-  if (entries.empty() && !is_recorded) return agent_too_old("a history");
-  if (!is_recorded) apps.reporter.caution("The swarm leader has an older agent, which records no further changes.");
   return entries;
 }
 

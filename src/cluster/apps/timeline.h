@@ -17,7 +17,6 @@ std::string subject_of(const HistoryEntry& entry);
 struct Timeline {
   std::vector<ClusterEvent> events;  // the oldest first
   std::vector<Error> errors;         // of the sources that could not be read
-  std::vector<std::string> gaps;     // sentences about what older agents do not record
 };
 Timeline read_timeline(const Cluster& cluster);
 

@@ -41,13 +41,13 @@ std::string take_version(PlatformText& files) {
   return entry.empty() ? "" : entry.mapped();
 }
 
-bool is_newer_than_this_program(const std::string& version) {
+bool is_newer_version(const std::string& version, const std::string& other) {
   const auto numbers = [](const std::string& text) {
     int first = 0, second = 0, third = 0;
     RE2::PartialMatch(text, R"(^(\d+)\.(\d+)\.(\d+))", &first, &second, &third);
     return std::tuple(first, second, third);
   };
-  return numbers(version) > numbers(kVersion);
+  return numbers(version) > numbers(other);
 }
 
 std::optional<PlatformText> unpack(std::string_view packed) {

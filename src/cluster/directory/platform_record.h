@@ -25,6 +25,6 @@ std::string pack(const PlatformText& files);
 std::optional<PlatformText> unpack(std::string_view packed);
 // Removes the version from a result of unpack(), and returns it. Records of 0.2.0 and earlier have none.
 std::string take_version(PlatformText& files);
-bool is_newer_than_this_program(const std::string& version);
+bool is_newer_version(const std::string& version, const std::string& other);
 
 }  // namespace terrace::cluster

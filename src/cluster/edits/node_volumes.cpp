@@ -13,8 +13,7 @@ namespace {
 
 constexpr size_t kMaxNodesListed = 20;
 
-// An older agent does not report where volumes are, nor does one without its ledger. Each may then be on any node that
-// runs tasks.
+// A leader without its ledger does not report where volumes are. Each may then be on any node that runs tasks.
 Result<NodeVolumes> possible_volumes(const Cluster& cluster, const AppsReport& report) {
   NodeVolumes volumes;
   const std::vector<RunningVersion> versions = TRY(running_versions(cluster, report));
@@ -71,13 +70,11 @@ Task<Result<NodeVolumes>> read_latest_volumes(DurableStore& store) {
 NodeVolumes failed_moves(const NodeVolumes& moved, const std::optional<AppsReport>& report) {
   NodeVolumes failed;
   if (!report || !report->data) return failed;
-  // An ended move names the node that it was to clear. A move of one volume clears none, and older agents don't tell.
-  const bool names_nodes = report->features.contains(feature::kVolumeCopies);
+  // An ended move names the node that it was to clear. A move of one volume clears none.
   for (const VolumeReport& each : report->data->volumes) {
     bool has_failed = false;
     for (const DataJobReport& job : report->data->jobs) {
-      if (job.kind == DataJobKind::kMove && job.app == each.app &&
-          (!names_nodes || job.instances.contains(each.instance)))
+      if (job.kind == DataJobKind::kMove && job.app == each.app && job.instances.contains(each.instance))
         has_failed = job.state == DataJobState::kFailed;
     }
     if (has_failed && lists(moved, each.instance, each.name)) failed[each.instance].insert(each.name);

@@ -17,7 +17,7 @@ std::string fault_of_update(const HealthFacts& facts, const Machine& machine) {
   return facts.wants_containers ? known_fault(machine.versions.os, machine.versions.update) : "";
 }
 
-// Older agents do not refuse a bad release.
+// A node refuses only the releases that its own agent knows to be bad.
 bool would_boot_bad_update(const HealthFacts& facts, const Machine& machine) {
   return !fault_of_update(facts, machine).empty() && !machine.condition.has(problem_code::kUpdateRefused);
 }

@@ -12,9 +12,6 @@ namespace terrace::cluster {
 
 namespace {
 
-constexpr const char* kOldLeader =
-    "The node of etcd's leader has an older agent. Run \"terrace upgrade\" and \"terrace up -roll etcd\".";
-
 Status<> require_nodes(Directory& directory) {
   if (TRY(directory.groups("etcd")).empty()) return Failure{no_nodes(directory, "etcd")};
   return {};
@@ -34,8 +31,6 @@ Result<UpdateReport> request_update(Directory& directory, const UpdateRequest& r
   directory.reporter.progress("Waiting for the leader of etcd");
   const Status<> waited = await_leader(cluster, directory.reporter, wait, stored, [&]() -> Result<Poll> {
     const std::optional<ClusterReport> etcd = TRY(cluster.read(kEtcdReport, IfDamaged::kNoValue)).value;
-    if (etcd && !etcd->updates && is_recent_report(etcd->time, cluster.aws_time()))
-      return fail_with(Error::kRefused, unconfirmed, stored + " " + kOldLeader);
     report = etcd ? etcd->updates : std::nullopt;
     if (report && report->request == request.id) return Poll::kDone;
     if (TRY(cluster.read(kUpdateRequest)).value.value_or(UpdateRequest()).id != request.id)
@@ -59,9 +54,8 @@ Result<HealthFacts> read_updates(Directory& directory) {
   for (const Unreadable& each : facts.unreadable) {
     if (each.part != Unreadable::Part::kSwarm) return refuse("Cannot read the nodes' reports", each.why);
   }
-  if (!facts.etcd || !has_recent_etcd_report(facts))
-    return refuse("The state of the updates is unknown", "etcd has no recent report. Run \"terrace status\".");
-  if (!facts.etcd->updates) return refuse("The state of the updates is unknown", kOldLeader);
+  if (!facts.etcd || !facts.etcd->updates || !has_recent_etcd_report(facts))
+    return refuse("The state of the updates is unknown", "etcd has no recent report of it. Run \"terrace status\".");
   return facts;
 }
 

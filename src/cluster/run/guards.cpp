@@ -9,6 +9,7 @@
 #include "cluster/edits/listing_changes.h"
 #include "cluster/edits/name_changes.h"
 #include "cluster/edits/refusals.h"
+#include "cluster/health/agent_version.h"
 #include "cluster/may_change.h"
 #include "cluster/node_config/check.h"
 #include "cluster/run/edit_checks.h"
@@ -141,6 +142,7 @@ std::span<const Guard> guards() {
       {"unshared states", kEveryStack, kAnyMode, kStart, kOnce, guard_unshared_states},
       {"session lock", kEveryStack, kAnyMode, kStart, kAgain, guard_session_lock},
       {"identity", kEveryStack, kAnyMode, kValues, kOnce, guard_identity},
+      {"old agents", kEveryStack, kEdit, kPlan, kOnce, [](R r) { return check_agent_upload(r.directory, r.plans); }},
       {"fixed networks", kEveryStack, kEdit, kPlan, kOnce, [](R r) -> GuardResult { return check_networks(r.plans); }},
       {"renamed database", kPlatform, kEdit, kPlan, kOnce,
        [](R r) -> GuardResult { return refuse_renamed_database(r.plans); }},

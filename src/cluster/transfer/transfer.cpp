@@ -91,7 +91,6 @@ class Import {
     local_ = TRY(survey(options_.path));
     TRY(options_.volume.empty() ? open_dump() : check_folder());
     const AppsReport report = TRY(data_report(apps_, true));
-    if (!report.features.contains(feature::kImport)) return agent_too_old("an import");
     const DataReport& data = report.data.value();
     TRY(apps_.read_settings());
     TRY(require_restic(host_, apps_));

@@ -19,8 +19,7 @@ Applications::Applications(const Parts& parts)
       tasks_(parts.loop),
       stacks_(parts.store, parts.watch, parts.clock),
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
-      observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.has_old_agents, parts.log),
-                parts.clock),
+      observed_(parts.docker, RecordStore(parts.store, parts.etcd, endpoint_, parts.log), parts.clock),
       changes_(parts.store, parts.docker, *parts.activity),
       history_(parts.store, desired_, observed_, parts.clock),
       has_repository_(!parts.settings.apps.empty()),
@@ -63,7 +62,6 @@ Applications::Applications(const Parts& parts)
       output_(
           {parts.clock, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
-      all_have_secret_variables_(parts.all_have_secret_variables),
       warnings_(parts.log) {}
 
 Task<bool> Applications::run_stage(const char* subject, Task<Status<>> stage) {
@@ -228,17 +226,8 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
-  report.features = {feature::kVerifiedUrls,  feature::kHistory,      feature::kRestart,      feature::kMaintenance,
-                     feature::kRequestLogs,   feature::kVolumeCopies, feature::kHealthyOrder, feature::kImport,
-                     feature::kFolderVolumes, feature::kComposeRules, feature::kCancel,       feature::kEntrypoint,
-                     feature::kDatabaseParts};
-  if (all_have_secret_variables_()) report.features.insert(feature::kSecretVariables);
   report.architectures = worker_architectures(observed_.docker().nodes);
-  if (!routes_id_.empty()) {
-    ProxyStates states = proxies();
-    report.lagging_proxies = std::move(states.lagging);
-    report.old_proxies = std::move(states.old);
-  }
+  if (!routes_id_.empty()) report.lagging_proxies = proxies().lagging;
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().https.domain;
   report.more_domains = stacks_.settings().https.more_domains;

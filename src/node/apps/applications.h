@@ -53,10 +53,8 @@ class Applications {
     ClusterGroups* groups;  // neither is null
     Activity* activity;
     const BucketWatch& watch;
-    std::function<bool()> has_old_agents = {};
-    std::function<std::string()> swarm = [] { return std::string(); };      // returns RunView::swarm
-    std::function<void()> hurry = [] {};                                    // asks for the next pass without a pause
-    std::function<bool()> all_have_secret_variables = [] { return true; };  // of the managers
+    std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
+    std::function<void()> hurry = [] {};                                // asks for the next pass without a pause
   };
   explicit Applications(const Parts& parts);
 
@@ -114,7 +112,6 @@ class Applications {
   LogResponder logs_;
   OutputRelay output_;
   ImageExpiry images_;
-  std::function<bool()> all_have_secret_variables_;
   WarnOnce warnings_;
   std::map<std::string, Error> unreadable_;  // by stage, in this pass
   std::string routes_id_;                    // of the routes that the proxies should have

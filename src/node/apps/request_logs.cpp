@@ -83,8 +83,6 @@ Task<void> RequestLogs::ask_next(Collection* collection) {
       collection->is_cut |= own->is_cut;
     } else if (!answer.ok()) {
       collection->failures.push_back(worker.first + " does not respond");
-    } else if (answer->status == 404) {
-      collection->failures.push_back(worker.first + " has an older agent, which logs no requests");
     } else {
       collection->failures.push_back(worker.first + ": " + one_line(answer->body));
     }

@@ -21,11 +21,7 @@ Reason reason_in(const nlohmann::json& component) {
   for (const Reason each : {Reason::kSteady, Reason::kTerminating}) {
     if (code == to_string(each)) return each;
   }
-  if (!code.empty()) return Reason::kOther;
-  // Released agents send only these sentences. They are fixed, whatever wording today's agent uses.
-  const std::string why = text_at(component, "why");
-  if (why == "everything is as it should be") return Reason::kSteady;
-  return why == "this instance goes" ? Reason::kTerminating : Reason::kOther;
+  return Reason::kOther;
 }
 
 }  // namespace terrace::node

@@ -15,7 +15,7 @@ enum class Reason : uint8_t {
 
 const char* to_string(Reason reason);
 
-// Reads the reason from the "etcd" or "containers" object of /health, also from an agent that has no "reason" yet.
+// Reads the reason from the "etcd" or "containers" object of /health.
 Reason reason_in(const nlohmann::json& component);
 
 }  // namespace terrace::node

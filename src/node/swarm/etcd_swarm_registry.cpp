@@ -46,7 +46,6 @@ Task<SwarmRegistry::Response> EtcdSwarmRegistry::ask(std::string instance, std::
   request.use_proxy = false;
   request.max_body_bytes = kMaxMachineBytes;
   const HttpResult response = co_await network_.send(std::move(request));
-  if (response.ok() && response->status == 404) co_return Response{Contact::kOldAgent, {}};
   if (!response.ok() || response->status != 200) co_return Response{};
   const Result<Machine> machine = from_text<Machine>(response->body);
   // Another instance may have taken over the address.

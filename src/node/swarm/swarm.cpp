@@ -78,8 +78,7 @@ bool are_others_certainly_lost(const SwarmView& view) {
     if (instance == view.me || view.terminated.contains(instance)) return true;
     return peer != nullptr && peer->contact == Contact::kDirect && peer->membership && peer->membership->node.empty();
   };
-  return !view.state_in_etcd &&
-         std::all_of(view.state->managers.begin(), view.state->managers.end(),
+  return std::all_of(view.state->managers.begin(), view.state->managers.end(),
                      [&](const auto& each) { return is_lost(each.first, view.find(each.first)); }) &&
          std::all_of(view.peers.begin(), view.peers.end(),
                      [&](const SwarmPeer& each) { return !each.is_etcd() || is_lost(each.instance, &each); });
@@ -261,8 +260,6 @@ class Decision {
     if (!view_.store_error.empty()) return wait(view_.store_error);
     const bool is_newer = view_.record && (!view_.state || view_.state->generation < view_.record->generation);
     if (is_newer && view_.is_etcd && engine_.manager) return rewrite_state();
-    if (is_newer && view_.state_in_etcd)
-      return wait("etcd records an older swarm than this node's: waiting for the managers to update the record");
     if (!view_.state) return begin();
     const SwarmState& state = *view_.state;
     if (view_.is_etcd && state.forming == view_.me) return state.id.empty() ? form() : continue_alone();

@@ -21,9 +21,8 @@ namespace terrace::node {
 
 // The outcome of asking a node for its status at its own address.
 enum class Contact : uint8_t {
-  kNone,      // it was not asked, or did not respond: its status is unknown
-  kOldAgent,  // its agent reports only to etcd, so its status is its entry in the registry
-  kDirect,    // the status is its own response
+  kNone,    // it was not asked, or did not respond: its status is unknown
+  kDirect,  // the status is its own response
 };
 
 // A node. In a SwarmView, its instance, address, role and zone come from AWS.
@@ -94,9 +93,6 @@ struct SwarmPolicy {
   bool keep_quorum = true;
   bool one_manager_an_address = true;
   bool leave_when_lost = true;
-  bool state_in_bucket = true;
-  bool follow_old_agents = true;
-  bool distrust_old_key = true;
   bool roles_from_aws = true;
   bool ask_members = true;
   bool ask_workers = true;
@@ -117,9 +113,8 @@ struct SwarmView {
   bool etcd_responds = false;
   std::string store_error;  // why the state is unknown; empty if it is known, or known to be missing
   std::optional<SwarmState> state;
-  bool state_in_etcd = false;  // etcd nodes with old agents still share it there
-  uint64_t revision = 0;       // changes with the state
-  bool is_confirmed = false;   // the state and the groups were just read from AWS, and not from a cache
+  uint64_t revision = 0;      // changes with the state
+  bool is_confirmed = false;  // the state and the groups were just read from AWS, and not from a cache
 
   // Only etcd nodes know the following.
   std::vector<SwarmPeer> peers;        // the instances of all groups, and this node

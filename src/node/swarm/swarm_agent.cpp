@@ -22,7 +22,7 @@ SwarmAgent::SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string insta
       policy_(policy),
       instance_(std::move(instance)),
       address_(std::move(address)),
-      store_(parts.loop.clock(), parts.registry, parts.bucket, policy, parts.groups != nullptr) {
+      store_(parts.loop.clock(), parts.registry, parts.bucket, parts.groups != nullptr) {
   if (parts.groups != nullptr) peers_.emplace(parts.loop, parts.registry, *parts.groups, policy);
 }
 

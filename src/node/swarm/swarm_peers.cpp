@@ -59,7 +59,6 @@ SwarmPeer take_own(SwarmView* view) {
 // Sets the status that a node reports. A termination that AWS has announced stays.
 void set_reported_status(const SwarmStatus& status, SwarmPeer* peer) {
   peer->membership = status.membership;
-  peer->has_secret_variables = status.has_secret_variables;
   if (peer->leaving == Leaving::kNo) peer->leaving = status.leaving;
 }
 
@@ -86,8 +85,7 @@ Task<void> SwarmPeers::ask_next(std::vector<SwarmPeer*>* queue) {
   while (!queue->empty()) {
     SwarmPeer* peer = queue->back();
     queue->pop_back();
-    SwarmRegistry::Response response{Contact::kOldAgent, {}};
-    if (peer->is_etcd() || policy_.ask_workers) response = co_await registry_.ask(peer->instance, peer->address);
+    const SwarmRegistry::Response response = co_await registry_.ask(peer->instance, peer->address);
     peer->contact = response.contact;
     if (response.contact == Contact::kDirect) set_reported_status(response.status, peer);
   }
@@ -99,7 +97,7 @@ Task<void> SwarmPeers::ask_all(std::vector<SwarmPeer*> peers) {
   for (size_t i = 0; i < std::min(peers.size(), kParallelStatusRequests); ++i) requests.add(ask_next(&queue));
   co_await requests.join();
   for (SwarmPeer* peer : peers) {
-    if (peer->contact != Contact::kOldAgent && (policy_.ask_members || !peer->is_etcd())) continue;
+    if (peer->is_etcd() ? policy_.ask_members : policy_.ask_workers) continue;
     co_await read_registry();
     if (const SwarmPeer* entry = registered(peer->instance)) set_reported_status(*entry, peer);
   }
@@ -183,7 +181,6 @@ Task<void> SwarmPeers::ask_workers(SwarmView* view) {
   co_await ask_all(workers);
   for (SwarmPeer* each : workers) {
     if (each->contact == Contact::kDirect) each->may_be_leaving = false;
-    if (each->contact == Contact::kOldAgent) each->may_be_leaving = registered(each->instance) == nullptr;
   }
 }
 
@@ -211,8 +208,8 @@ Task<void> SwarmPeers::complete(SwarmView* view) {
   watch_strangers(*view);
   if (!view->etcd_responds) co_return;
   if (view->engine.leads()) co_await ask_workers(view);
-  if (view->state && !view->state_in_etcd) co_return;
-  // Workers with old agents follow a new swarm only if its generation is not below their own.
+  if (view->state) co_return;
+  // Without a state, the registry shows whether there has been a swarm.
   co_await read_registry();
   for (const auto& [instance, entry] : *registered_) {
     if (entry.membership && entry.membership->record.generation < kMaxReportedGeneration)

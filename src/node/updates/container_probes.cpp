@@ -84,11 +84,9 @@ Task<Page> DockerProbes::ingress_address() {
   co_return Page{address.empty() ? 503 : 200, "text/plain", address.substr(0, address.find('/'))};
 }
 
-// Returns none if only older agents respond.
 Task<Result<std::vector<std::string>>> DockerProbes::ingress_peers(Json network) {
   std::vector<std::string> peers;
   size_t asked = 0;
-  bool has_old_agent = false;
   for (const Json& peer : list_at(network, "Peers")) {
     if (text_at(peer, "IP") == address_ || ++asked > kPeersTried) continue;
     HttpRequest request;
@@ -97,10 +95,9 @@ Task<Result<std::vector<std::string>>> DockerProbes::ingress_peers(Json network)
     request.use_proxy = false;
     const HttpResult response = co_await network_.send(std::move(request));
     if (response.ok() && response->status == 200) peers.push_back(response->body);
-    has_old_agent = has_old_agent || (response.ok() && response->status == 404);
   }
   if (asked == 0) co_return Failure{"Its Docker has not heard of any other node"};
-  if (peers.empty() && !has_old_agent) co_return Failure{"No other node of the swarm responds to it"};
+  if (peers.empty()) co_return Failure{"No other node of the swarm responds to it"};
   co_return peers;
 }
 

@@ -14,6 +14,7 @@ import boto3
 import botocore.exceptions
 
 import cluster
+import reports
 import world
 
 BUCKET = f"{world.ACCOUNT}-harbor-backups"
@@ -83,6 +84,7 @@ class Bucket(Case):
         report["time"] = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%SZ}"
         volume = {"name": "shop_data", "app": "shop", "instance": "i-1"}
         report["data"] = {"backups": True, "volumes": [volume], "jobs": []}
+        report |= reports.SUPPORTED
         compose = {"services": {"web": {"image": "shop:1", "volumes": ["data:/data"]}}, "volumes": {"data": {}}}
         version = {"files": {"compose.yaml": base64.b64encode(json.dumps(compose).encode()).decode()}}
         s3.put_object(Bucket=RECORDS, Key="etcd/apps/versions/shop/v1.json", Body=json.dumps(version))
@@ -92,7 +94,6 @@ class Bucket(Case):
         backup, report = self.begin_with_backup()
         s3, older = self.client("s3"), backup | {"id": "20261101-000000-0001", "time": "2026-11-01T00:00:00Z"}
         s3.put_object(Bucket=BUCKET, Key=f"backups/shop/{older['id']}.json", Body=json.dumps(older))
-        report["features"] = ["volume_copies"]
         report["data"]["volumes"][0]["lost"] = True
         job = {"id": "1", "kind": "restore", "app": "shop", "state": "succeeded", "source": older["id"]}
         job |= {"replaced": True, "ended": "2026-12-02T00:00:00Z"}
@@ -133,7 +134,6 @@ class Bucket(Case):
         self.assertNotIn(request(), ids)
 
         job |= {"state": "active", "only": ["shop_data"], "replaced": True}
-        report["features"] = ["volume_copies"]
         for name in "shop_data", "shop:data", "data":
             self.assertEqual(request(f"-volume={name}"), job["id"])
         # A load counts as replaced data, but can be cancelled until it commits.

@@ -52,7 +52,7 @@ class Dashboard(unittest.TestCase):
         blog = application("blog", f"waiting for the node {lost}, which has {EVIL}")
         blog["services"][0]["warnings"] = {"stopped": "web is stopped."}
         report = {"time": ago(0), "applications": [application("api"), blog], "domain": "example.com"}
-        report |= {"problems": [f"The node {lost} is down."], "usage": {"tasks": tasks}, "features": ["history"]}
+        report |= {"problems": [f"The node {lost} is down."], "usage": {"tasks": tasks}, "features": ["cancel"]}
         report["data"] = {"backups": True, "volumes": [], "last_backups": {"api": int(time.time()) - 5 * 3600}}
         self.put("apps/status", report)
 

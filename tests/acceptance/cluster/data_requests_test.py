@@ -23,7 +23,7 @@ class DataRequests(cluster.AppliedCase, reports.Reports):
     def publish(self, volume: dict[str, Any] = VOLUME, **more: Any) -> None:
         shop = {"name": "shop", "version": "v1", "request": "r1", "state": "running", "ended": True, "runs": []}
         shop |= {"awaited_volumes": ["shop_data"], "services": [{"name": "web", "state": "running"}]}
-        report = {"time": reports.ago(0), "applications": [shop], "features": ["cancel", "volume_copies"]}
+        report = {"time": reports.ago(0), "applications": [shop]}
         self.put("apps/status", report | {"data": {"backups": True, "volumes": [volume]}} | more)
 
     def read(self, key: str) -> Any:

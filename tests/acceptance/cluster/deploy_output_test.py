@@ -71,7 +71,7 @@ class DeployOutput(cluster.AppliedCase, reports.Reports):
         before, undo = wanted(), "terrace apps restore shop 1"
         web = {"name": "web", "state": "running", "warnings": {"stopped": "It is."}, "commands": {"stopped": undo}}
         shop = {"name": "shop", "version": before["version"], "state": "running", "ended": True, "services": [web]}
-        report = {"applications": [shop], "features": ["restart"], "data": {"backups": True, "volumes": [], "jobs": []}}
+        report = {"applications": [shop], "data": {"backups": True, "volumes": [], "jobs": []}}
         self.put("apps/status", report | {"time": reports.ago(0)})
         self.assertIn("shop is stopped", self.terrace("apps", "status", "shop"))
         rollback = f"rollback shop {before['version']}"

@@ -12,6 +12,7 @@ from collections.abc import Callable
 import cluster
 import mock_buildx
 import questions
+import reports
 import world
 
 SOURCE = (world.ROOT / "src/cluster/run/guards.cpp").read_text()
@@ -197,6 +198,9 @@ class Site:
         batch = {"Changes": [{"Action": "CREATE", "ResourceRecordSet": mail}]}
         self.client("route53").change_resource_record_sets(HostedZoneId=found["Id"], ChangeBatch=batch)
 
+    def report_as_0_3(self) -> None:
+        self.put(reports.BUCKET, "etcd/apps/status.json", {"time": reports.ago(-3600), "features": ["history"]})
+
     def add_zone(self) -> None:
         self.client("route53").create_hosted_zone(Name="example.net", CallerReference="other")
 
@@ -224,6 +228,7 @@ TRIALS = {
         arrange=lambda site: site.put(f"{world.ACCOUNT}-harbor-config", "session-lock.json", {"who": "bob@tower"}),
     ),
     "identity": Trial("Cannot change cluster_name", arrange=lambda site: site.cluster.set("cluster_name", '"port"')),
+    "old agents": Trial("agents are too old", "plain", stored("agent", "terraced.tar.gz", "new"), Site.report_as_0_3),
     "fixed networks": Trial(
         "Cannot change container_network",
         "etcd",

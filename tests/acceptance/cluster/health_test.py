@@ -54,15 +54,31 @@ class Health(Reports, unittest.TestCase):
         self.assertEqual(len([each for each in lines if " elapsed] " not in each]), 1)
         self.assertEqual(self.problems("etcd", "status", expect=0), [])
 
-    def test_commands_say_what_an_older_agent_lacks(self) -> None:
-        web = {"name": "web", "tasks": 1, "running": 1, "state": "running", "hosts": ["shop.example.com"]}
-        self.report(applications=({"name": "shop", "state": "running", "services": [web]},))
-        for line in "top", "history shop", "restart shop", "maintenance shop on", "logs shop -requests":
-            self.assertIn("too old", self.terrace("apps", *line.split(), expect=1))
-        self.assertIn('"complete": false', self.terrace("events", "-json"))
-        vault = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="vault-")), "compose.yaml")
-        vault.write_text('services: {web: {image: a, environment: {A: "secret://a"}}}')
-        self.assertIn("too old for secret://", self.terrace("apps", "deploy", "-name=vault", str(vault), expect=1))
+    def report_of_0_3(self, age: int = 0) -> None:
+        self.report(age=age, applications=({"name": "shop", "state": "running"},))
+        self.edit("apps/status", lambda report: report.update(features=["history", "restart", "volume_copies"]))
+
+    def test_an_older_cluster_gets_one_error_and_keeps_its_status(self) -> None:
+        self.report_of_0_3()
+        project = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="project-")), "compose.yaml")
+        project.write_text("services: {web: {image: a}}")
+        for line in "top", "restart shop", "backup shop", "remove -auto-approve shop", f"deploy -name=blog {project}":
+            self.assertIn("terrace 0.4.0", words(self.terrace("apps", *line.split(), expect=1)))
+        self.assertNotIn("Contents", self.s3.list_objects_v2(Bucket=BUCKET, Prefix="etcd/apps/wanted/"))
+        for line in "status", "plan worker", "plan -destroy worker":
+            self.assertNotIn("too old", self.terrace(*line.split()))
+
+    def test_a_new_agent_is_refused_only_while_an_older_one_reports(self) -> None:
+        upload = "plan", "-only", "-replace=module.nodes.aws_s3_object.agent[0]", "worker"
+        self.assertNotIn("too old", self.terrace(*upload))
+        self.report_of_0_3()
+        self.assertIn("are too old", self.terrace(*upload, expect=1))
+        self.report_of_0_3(age=3600)
+        self.assertIn("may be too old", self.terrace(*upload))
+        self.put("apps/status", "damaged")
+        self.assertIn("may be too old", self.terrace(*upload))
+        self.report()
+        self.assertNotIn("too old", self.terrace(*upload))
 
     def test_a_cluster_that_does_not_exist_is_not_healthy(self) -> None:
         self.assertIn("The cluster has no etcd nodes", self.before)
@@ -121,8 +137,7 @@ class Health(Reports, unittest.TestCase):
     def test_a_hold_that_no_leader_confirms_is_an_error(self) -> None:
         self.addCleanup(self.s3.delete_object, Bucket=BUCKET, Key="etcd/updates.json")
         self.report()
-        for verb in "status", "hold", "resume":
-            self.assertIn("older agent", self.terrace("updates", verb, expect=1))
+        self.assertIn("is unknown", self.terrace("updates", "status", expect=1))
         self.edit("status", lambda report: report.update(updates={"request": "an earlier one"}))
         self.assertIn("not confirmed", self.terrace("updates", "hold", "-timeout=1s", expect=2))
         self.assertIn("Updates are held", self.terrace("events"))

@@ -74,7 +74,7 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
         old = {"name": "shop_old", "app": "shop", "instance": "i-1", "id": "a", "supported": True}
         report = {"time": reports.ago(0), "applications": [shop], "data": {"backups": True, "volumes": [old]}}
         report["requests"] = [{"app": "shop", "id": "0123abcd", "type": "run", "kind": "run"}]
-        self.put("apps/status", report | {"features": ["maintenance", "restart", "history", "cancel"]})
+        self.put("apps/status", report)
         self.put("status", {"time": reports.ago(0), "cluster_id": "1", "leader": "1", "members": [], "updates": {}})
         return str(wanted["version"])
 

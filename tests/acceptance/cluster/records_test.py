@@ -7,6 +7,7 @@ import unittest
 from typing import Any
 
 import cluster
+import reports
 import world
 
 BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
@@ -50,7 +51,7 @@ class Records(cluster.AppliedCase):
 
     def report(self, **more: object) -> None:
         """Reports that version v1 of shop runs, with three tasks of web."""
-        report = json.loads(sample("etcd/apps/status.json"))
+        report = json.loads(sample("etcd/apps/status.json")) | reports.SUPPORTED
         report["time"] = f"{datetime.datetime.now(datetime.UTC):%Y-%m-%dT%H:%M:%SZ}"
         report["applications"][0].update(more)
         self.put("etcd/apps/status.json", json.dumps(report).encode())

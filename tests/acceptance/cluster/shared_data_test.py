@@ -48,7 +48,7 @@ class SharedData(unittest.TestCase, reports.Reports):
         found = self.ssm.get_parameters_by_path(Path="/harbor/apps/secrets/staging", WithDecryption=True)
         return {each["Name"].rpartition("/")[2]: each["Value"] for each in found["Parameters"]}
 
-    def run_shop(self, compose: dict[str, Any], secrets: dict[str, str], features: str = "", **backup: object) -> None:
+    def run_shop(self, compose: dict[str, Any], secrets: dict[str, str], **backup: object) -> None:
         """Lets shop run the file, with one backup. There is no other application."""
         for key in self.keys(""):
             self.s3.delete_object(Bucket=reports.BUCKET, Key=key)
@@ -67,7 +67,7 @@ class SharedData(unittest.TestCase, reports.Reports):
         report = json.loads((world.ROOT / "tests/fixtures/records/etcd-apps-status.json").read_text())
         copy = {"app": "shop", "instance": "i-1", "id": "a", "supported": True}
         volumes = [copy | {"name": name} for name in ("shop_data", "shop_files")]
-        report |= {"time": reports.ago(0), "features": ["volume_copies", *features.split()]}
+        report |= {"time": reports.ago(0)}
         self.put("apps/status", report | {"data": {"backups": True, "volumes": volumes, "jobs": []}})
 
     def request(self, *words: str, expect: int = 0) -> str:
@@ -106,15 +106,6 @@ class SharedData(unittest.TestCase, reports.Reports):
             rotated = URL.replace("production", "rotated")
             self.ssm.put_parameter(Name=f"/harbor/apps/secrets/staging/{key}", Type="SecureString", Value=rotated)
             self.assertIn(key, self.request("restore", "-into=staging", "-volume=shop_data", "shop", "1", expect=1))
-
-    def test_an_older_leader_restores_no_folder_that_another_application_has(self) -> None:
-        part = {"instance": "i-1", "snapshot": "aaaabbbb", "volumes": ["shop_data", "shop_files"]}
-        self.run_shop(project(FOLDER), {}, parts=[part])
-        self.put("apps/wanted/other", {"request": "r1", "version": "v1"})
-        source = {"Bucket": reports.BUCKET, "Key": "etcd/apps/versions/shop/v1.json"}
-        self.s3.copy(source, reports.BUCKET, "etcd/apps/versions/other/v1.json")
-        self.assertIn("/srv/shop", self.request("restore", "shop", expect=1))
-        self.request("restore", "-volume=shop_data", "shop")
 
     def test_a_copy_names_the_secrets_that_it_gets(self) -> None:
         self.run_shop(project({}, ("mail_token", "legacy")), {"mail_token": "token", "legacy": URL})

@@ -90,6 +90,7 @@ class Upgrade(unittest.TestCase):
         output = self.terrace("upgrade", "-auto-approve")
         notes = " ".join(output.partition("\nFiles:\n")[0].split())
         self.assertTrue(notes.startswith("Before you upgrade: * "), notes)
+        self.assertIn("with terrace 0.4.0", notes)
         self.assertNotIn("os_version", notes)
         for words in "Containers stay", "SSL_CERT_FILE", "TLS 1.0", "cluster.local", "etcd stays at", "stacks/alarms":
             self.assertIn(words, notes)
@@ -102,6 +103,12 @@ class Upgrade(unittest.TestCase):
         record = json.loads(gzip.decompress(path.read_bytes()))
         change(record)
         path.write_bytes(gzip.compress(json.dumps(record).encode()))
+
+    def test_only_a_directory_from_before_0_4_needs_that_release_first(self):
+        self.terrace("upgrade", "-auto-approve")
+        for version in "0.3.0", "0.4.0":
+            self.edit_record(lambda record, it=version: record.update({".terrace/version": it, "gone.tf": ""}))
+            self.assertEqual("dd200da5" in self.terrace("upgrade", "-dry-run"), version == "0.3.0")
 
     def test_a_directory_of_a_newer_release_stays(self):
         self.terrace("upgrade", "-auto-approve")

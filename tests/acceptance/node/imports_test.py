@@ -95,7 +95,7 @@ class Imports(PostgresCase, reports.Reports):
         report = json.loads((world.ROOT / "tests/fixtures/records/etcd-apps-status.json").read_text())
         volume = {"name": "shop_uploads", "app": "shop", "instance": "i-1", "id": "a", "services": ["web"]}
         data = {"backups": True, "volumes": [volume | {"supported": True}], "jobs": jobs}
-        self.put("apps/status", report | {"time": reports.ago(0), "data": data, "features": ["import"]})
+        self.put("apps/status", report | {"time": reports.ago(0), "data": data, "features": ["cancel"]})
         self.said = self.terrace("apps", *map(str, words), "-auto-approve", "-detach", expect=expect)
         listed = self.s3.list_objects_v2(Bucket=reports.BUCKET, Prefix="etcd/apps/jobs/").get("Contents", [])
         self.assertEqual(len(listed), 0 if expect or jobs else 1, self.said)

@@ -88,11 +88,6 @@ class Output(apps_test.AppsCase):
             task.update(ended)
         self.assertEqual(self.finish(command), (0, b"two", b""))
 
-    def test_an_older_agent_on_the_node_keeps_the_exit_code_of_a_short_text(self):
-        self.change_runs(lambda container, _: container["HostConfig"].clear())
-        code, output, errors = self.finish(self.start("run", "shop", "web"))
-        self.assertEqual((code, output.endswith(b"says hello\n"), b"older agent" in errors), (0, True, True))
-
     def test_each_loss_is_an_error(self):
         def log(container):
             return self.engine.log_of(container["Id"])
@@ -101,6 +96,7 @@ class Output(apps_test.AppsCase):
         losses = {
             "torn": (lambda each: log(each).write_bytes(self.engine.run_log * 2 + b"\0"), b"one\none\n", b"8 bytes"),
             "rotated": (lambda each: log(each).with_suffix(".log.1").touch(), b"", b"1 GB"),
+            "limited": (lambda each: each["HostConfig"].clear(), b"", b"settings"),
             "removed": (lambda each: self.engine.containers.pop(each["Id"]), b"", b"removed"),
             "rebooted": (lambda each: each["State"].update(FinishedAt="2001-01-01T00:00:00Z"), b"one\n", b"restarted"),
         }

@@ -44,27 +44,12 @@ void only_forger(SwarmChaos& chaos) {
 }
 
 const Mutation kMutations[] = {
-    {"the state stays in etcd", [](SwarmPolicy& policy) { policy.state_in_bucket = false; }, only_forger, 1},
     {"a worker's role comes from the registry", [](SwarmPolicy& policy) { policy.roles_from_aws = false; }, only_forger,
      1},
     {"the status of etcd nodes comes from the registry", [](SwarmPolicy& policy) { policy.ask_members = false; },
      only_forger, 2},
     {"the status of workers comes from the registry", [](SwarmPolicy& policy) { policy.ask_workers = false; },
      only_forger, 1},
-    {"the key is carried over to the bucket", [](SwarmPolicy& policy) { policy.distrust_old_key = false; },
-     [](SwarmChaos& chaos) {
-       only_forger(chaos);
-       chaos.managers = 1;
-       chaos.old_agents = true;
-     },
-     5},
-    {"the state moves to the bucket while old agents remain",
-     [](SwarmPolicy& policy) { policy.follow_old_agents = false; },
-     [](SwarmChaos& chaos) {
-       only_forger(chaos);
-       chaos.old_agents = true;
-     },
-     8},
     {"a loss that is not certain is not waited for", [](SwarmPolicy& policy) { policy.hurry_only_if_certain = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);

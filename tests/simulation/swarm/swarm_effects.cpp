@@ -118,9 +118,7 @@ Task<Status<>> SwarmEffects::report(SwarmStatus status) {
   co_return Status<>();
 }
 
-// An old agent asks nobody: it takes each node's status from the registry.
 Task<node::SwarmRegistry::Response> SwarmEffects::ask(std::string instance, std::string address) {
-  if (is_old_) co_return Response{world_.is_registered(instance) ? node::Contact::kOldAgent : node::Contact::kNone, {}};
   ++machine_.requests.agents;
   co_await travel();
   co_return world_.ask(machine_, instance, address);
@@ -129,7 +127,6 @@ Task<node::SwarmRegistry::Response> SwarmEffects::ask(std::string instance, std:
 // ---- AWS ----
 
 Task<Result<std::optional<StoredObject>>> SwarmEffects::get(std::string, size_t) {
-  if (is_old_) co_return std::optional<StoredObject>();
   ++machine_.requests.aws;
   co_await travel();
   if (!world_.aws_responds(machine_)) co_return Failure{kTimeoutError};
@@ -171,7 +168,7 @@ Task<node::ClusterGroups::Listed> SwarmEffects::list(Duration max_age) {
 
 Task<std::set<std::string>> SwarmEffects::terminated(std::set<std::string> instances) {
   ++machine_.requests.aws;
-  const bool responds = !is_old_ && world_.aws_responds(machine_);
+  const bool responds = world_.aws_responds(machine_);
   std::erase_if(instances, [&](const std::string& each) { return !responds || !world_.is_terminated(each); });
   co_return instances;
 }

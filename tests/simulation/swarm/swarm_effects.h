@@ -12,7 +12,7 @@ class SwarmEffects final : public node::SwarmEngine,
                            public node::ClusterGroups {
  public:
   SwarmEffects(SwarmWorld& world, SwarmMachine& machine)
-      : world_(world), machine_(machine), incarnation_(machine.incarnation), is_old_(machine.is_old) {}
+      : world_(world), machine_(machine), incarnation_(machine.incarnation) {}
 
   Task<Result<node::Engine>> poll(bool) override;
   Task<Status<>> init(bool force) override;
@@ -47,7 +47,6 @@ class SwarmEffects final : public node::SwarmEngine,
   SwarmWorld& world_;
   SwarmMachine& machine_;
   uint64_t incarnation_;
-  bool is_old_;
   std::shared_ptr<const node::GroupListing> listing_;
 };
 

@@ -45,7 +45,6 @@ Json service_of(const Definition& definition, const std::vector<std::string>& ho
 VolumeWorld::VolumeWorld(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(SwarmChaos&))
     : SwarmWorld(seed, node::SwarmPolicy{}, trace, focus), volume_policy_(policy) {
   chaos.workers = 2 + draw_below(3);
-  chaos.old_agents = false;
 }
 
 std::vector<std::string> VolumeWorld::run() {

@@ -13,12 +13,6 @@ namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(12);
 constexpr Duration kLease = std::chrono::seconds(60);
 constexpr Duration kRenewal = std::chrono::seconds(15);
-
-// Returns the policy of an old agent, as far as others can tell: it keeps the state in etcd.
-node::SwarmPolicy policy_for(const SwarmMachine& machine, node::SwarmPolicy policy) {
-  if (machine.is_old) policy.state_in_bucket = false;
-  return policy;
-}
 }  // namespace
 
 struct SwarmWorld::Agent {
@@ -30,7 +24,7 @@ struct SwarmWorld::Agent {
                                       [&world, &machine](bool became_leader) {
                                         return world.reconcile_applications(machine, became_leader);
                                       }},
-              policy_for(machine, world.policy_), machine.id, machine.address) {}
+              world.policy_, machine.id, machine.address) {}
   SwarmEffects effects;
   TraceLog log;
   node::SwarmAgent agent;
@@ -74,8 +68,6 @@ void SwarmWorld::draw_chaos() {
     chaos = SwarmChaos{chaos.managers, chaos.workers};
     chaos.guarded = true;
   }
-  chaos.old_agents = maybe(0.3);
-  chaos.downgrade = maybe(0.3);
   chaos.forger = maybe(chaos.guarded ? 0.7 : 0.3);
 }
 
@@ -113,7 +105,6 @@ SwarmMachine& SwarmWorld::launch(const std::string& role) {
   machine.id = "i-" + std::to_string(1000 - draw_below(900)) + "-" + std::to_string(next_instance_++);
   machine.role = role;
   machine.address = free.empty() ? "10.10.1." + std::to_string(next_instance_) : free;
-  machine.is_old = launches_old_[role];
   by_id_[machine.id] = by_address_[machine.address] = &machine;
   machine.started = now();
   say("launched " + machine.id + " at " + machine.address + " for " + role);
@@ -165,17 +156,11 @@ std::vector<SwarmPeer> SwarmWorld::registry() const {
   return peers;
 }
 
-bool SwarmWorld::is_registered(const std::string& instance) const {
-  const auto found = registry_.find(instance);
-  return found != registry_.end() && found->second.until > now();
-}
-
 node::SwarmRegistry::Response SwarmWorld::ask(const SwarmMachine& from, const std::string& instance,
                                               const std::string& address) {
   const SwarmMachine* there = machine_at(address);
   const bool responds = there != nullptr && there->on && there->frozen_until <= now() && there->side == from.side &&
                         there->agent_incarnation == there->incarnation;
-  if (responds && there->is_old) return {node::Contact::kOldAgent, {}};
   if (!responds || there->id != instance) return {};
   return {node::Contact::kDirect, there->agent->status()};
 }
@@ -259,7 +244,7 @@ void SwarmWorld::set_key(const std::string& text) {
 
 bool SwarmWorld::write_key(SwarmMachine& machine, const std::string& text, uint64_t revision) {
   if (revision != key_.revision) return false;
-  if (!stored_texts_.contains(text) || machine.agent->view().state_in_etcd) accept_state(machine, text);
+  if (!stored_texts_.contains(text)) accept_state(machine, text);
   set_key(text);
   return true;
 }
@@ -442,7 +427,7 @@ bool SwarmWorld::settled() {
   if (raft == nullptr || static_cast<int>(managers) != chaos.managers || leader(*raft) == nullptr) return false;
   if (raft->entries.size() != nodes || raft->members.size() != managers) return false;
   // In the end the bucket has the state, and etcd a copy.
-  if (policy_.state_in_bucket && (!object_ || object_->body != key_.text)) return false;
+  if (!object_ || object_->body != key_.text) return false;
   return state_ && state_->id == raft->swarm && state_->forming.empty() && state_->orphans.empty() &&
          state_->managers.size() == managers;
 }
@@ -465,8 +450,6 @@ std::string SwarmWorld::describe() {
 }
 
 Task<void> SwarmWorld::play() {
-  is_rolling_ = launches_old_["etcd"] = launches_old_["worker"] = chaos.old_agents;
-  if (chaos.old_agents) loop_.spawn(roll());
   if (chaos.forger) loop_.spawn(forge());
   loop_.spawn(autoscale());
   loop_.spawn(heartbeat());
@@ -476,7 +459,7 @@ Task<void> SwarmWorld::play() {
   while (!over_ && now() < end) {
     co_await loop_.sleep(std::chrono::seconds(3));
     is_guarded_ = chaos.guarded && now() > std::chrono::seconds(60);
-    if (!calm_ || is_rolling_ || !settled()) continue;
+    if (!calm_ || !settled()) continue;
     done = true;
     break;
   }

@@ -69,7 +69,6 @@ struct SwarmMachine {
   std::string role;
   bool alive = true;  // the instance is not terminated
   bool on = true;
-  bool is_old = false;  // its agent knows only etcd: neither the bucket nor the other agents
   bool is_departing = false;
   uint64_t incarnation = 0;  // counts agent starts; an earlier agent never acts again
   Duration started{0};
@@ -104,8 +103,6 @@ struct SwarmChaos {
   bool early = false;      // faults begin before there is a swarm
   bool aws_outages = false;
   bool slow_terminations = false;  // EC2 never calls an instance terminated
-  bool old_agents = false;         // the cluster starts with them, and is rolled
-  bool downgrade = false;          // after that, one etcd node runs an old agent again for a while
   bool forger = false;             // a worker writes to etcd
   bool guarded = false;            // there is no other fault, so no task may be disturbed
   bool removed_entries = false;    // an operator removes a running worker from Docker's list
@@ -147,7 +144,6 @@ class SwarmWorld : public Scenario {
   bool write_key(SwarmMachine& machine, const std::string& text, uint64_t revision);
   std::vector<node::SwarmPeer> registry() const;
   bool is_registry_too_large() const { return registry_too_large_until_ > now(); }
-  bool is_registered(const std::string& instance) const;
   void report(SwarmMachine& machine);
   void renew(SwarmMachine& machine);
   node::SwarmRegistry::Response ask(const SwarmMachine& from, const std::string& instance, const std::string& address);
@@ -196,9 +192,7 @@ class SwarmWorld : public Scenario {
   bool settled();
   std::string describe();
 
-  // swarm_changeover.cpp
-  Task<void> roll();
-  Task<void> roll_group(std::string role, bool to_old);
+  // swarm_forger.cpp
   Task<void> forge();
   void forge_key(const SwarmMachine& victim);
   void forge_entry(const SwarmMachine& victim);
@@ -222,9 +216,7 @@ class SwarmWorld : public Scenario {
   std::vector<std::pair<SwarmState, std::map<std::string, Registration>>> snapshots_;
   std::map<std::string, Registration> registry_;
   std::map<std::string, Registration> forged_;  // entries that the forger keeps writing
-  std::map<std::string, bool> launches_old_;    // by role
-  bool is_rolling_ = false;
-  bool is_guarded_ = false;  // the swarm has formed, and no task may be disturbed from now on
+  bool is_guarded_ = false;                     // the swarm has formed, and no task may be disturbed from now on
   Duration registry_too_large_until_{0};
   Duration aws_down_until_{0};
   Duration etcd_down_until_{0};

@@ -18,8 +18,7 @@ struct Known {
   ListedApps applications = {{"shop", {"role", "registry/harbor/shop", "logs", ""}}};
   HttpsSettings https{"example.com"};
   Scales scales = {{"web", 2}};
-  AppsReport old_report{"2026-01-01T00:00:00Z", {}, {}};
-  AppsReport report = old_report;
+  AppsReport report{"2026-01-01T00:00:00Z", {}, {}};
   std::vector<SharedUse> shared;
 
   Known() {
@@ -39,7 +38,6 @@ TEST(Admission, EachRuleNeedsItsFact) {
   const std::vector<std::tuple<Composition, AdmissionFacts, std::string>> cases = {
       {version("deploy: {mode: global}"), {.scales = &known.scales}, "can't be scaled"},
       {version("volumes: ['/srv:/srv']"), {.applications = &known.applications}, "bind mount"},
-      {version(label), {.report = &known.old_report}, "too old"},
       {version("ports: ['8080:80']"), {.report = &known.report}, "8080/tcp"},
       {version("ports: ['8000-8100:8000-8100/TCP']"), {.report = &known.report}, "8080/tcp"},
       {version("ports: [{published: 8080, target: 80}]"), {.report = &known.report}, "8080/tcp"},

@@ -12,7 +12,6 @@ namespace terrace::cluster {
 TEST(FailedMoves, OnlyTheLastAttemptToClearANodeCounts) {
   const NodeVolumes moved = {{"a", {"db"}}, {"b", {"uploads"}}};
   AppsReport report;
-  report.features = {feature::kVolumeCopies};
   DataReport& data = report.data.emplace();
   data.volumes = {{"db", "shop", "a"}, {"uploads", "shop", "b"}};
   const auto after = [&](DataJobState state, const std::set<std::string>& cleared) {
@@ -22,8 +21,6 @@ TEST(FailedMoves, OnlyTheLastAttemptToClearANodeCounts) {
   EXPECT_EQ(after(DataJobState::kFailed, {}), NodeVolumes());
   EXPECT_EQ(after(DataJobState::kFailed, {"a"}), (NodeVolumes{{"a", {"db"}}}));
   EXPECT_EQ(after(DataJobState::kSucceeded, {"a"}), NodeVolumes());
-  report.features.clear();
-  EXPECT_EQ(after(DataJobState::kFailed, {}), moved);
 }
 
 TEST(Termination, ConsentForOneCopyCoversAnotherOnlyAfterARollHasDeletedTheFirst) {

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/build_info.h"
 #include "base/loop.h"
 #include "cluster/directory/platform_record.h"
 
@@ -133,8 +134,8 @@ TEST(PlatformRecord, IsReadAsItWasPacked) {
   PlatformText read = unpack(pack(files)).value();
   const std::string version = take_version(read);
   EXPECT_EQ(read, files);
-  EXPECT_FALSE(is_newer_than_this_program(version));
-  EXPECT_TRUE(is_newer_than_this_program("1" + version));
+  EXPECT_FALSE(is_newer_version(version, kVersion));
+  EXPECT_TRUE(is_newer_version("1" + version, kVersion));
   const std::string packed = pack(files);
   for (const std::string& damaged :
        {std::string(), std::string("text"), packed.substr(0, packed.size() / 2), pack({}).substr(4)})

@@ -236,10 +236,7 @@ class AppsController : public testing::Test {
   Activity activity_{loop_};
   AwsGroups groups_{loop_, client_, "harbor", "harbor-etcd"};
   DesiredState desired_{store_, client_, clock_, activity_, "harbor", log_};
-  bool has_old_agents_ = true;
-  RecordStore record_store() {
-    return {store_, etcd_, "etcd:2379", [this] { return has_old_agents_; }, log_};
-  }
+  RecordStore record_store() { return {store_, etcd_, "etcd:2379", log_}; }
   ObservedState observed_{docker_, record_store(), clock_};
   AppBackups backups_;
   VolumeKeeper volumes_{{clock_, store_, groups_, docker_, observed_, [this] { return &backups_; }, log_}};
@@ -446,11 +443,13 @@ TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {
 TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   request("shop", "v1");
   refresh_after(seconds(0));
-  fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"theirs", 7};
+  RecordStore other = record_store();
+  ASSERT_TRUE(loop_.run(other.refresh()).ok());
+  ASSERT_TRUE(loop_.run(other.write("shop", AppRecord{"theirs"})).ok());
   EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr, {}, {})).ok());
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
-  EXPECT_EQ(fake_.etcd.begin()->second.text, "theirs");
+  EXPECT_EQ(stored_record("shop"), AppRecord{"theirs"});
 }
 
 TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
@@ -458,7 +457,6 @@ TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
   fake_.etcd[std::string(kAppRecordKeys) + "shop"] = {"damaged", 7};
   deploy_pass();
   const AppRecord deployed = stored_record("shop");
-  has_old_agents_ = false;
   refresh_after(seconds(2));
   AppRecord forged = deployed;
   forged.target = {"v0", {{"web", 0}}};
@@ -472,7 +470,6 @@ TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
 }
 
 TEST_F(AppsController, AFormerLeaderCannotOverwriteTheRecordsInTheBucket) {
-  has_old_agents_ = false;
   RecordStore former = record_store();
   ASSERT_TRUE(loop_.run(former.refresh()).ok());
   request("shop", "v1");

@@ -18,10 +18,8 @@ TEST(Reason, DoesNotDependOnTheWording) {
   EXPECT_EQ(reason_in({{"reason", "of a newer agent"}}), Reason::kOther);
 }
 
-TEST(Reason, IsDerivedForReleasedAgents) {
-  EXPECT_EQ(reason_in({{"why", "this instance goes"}}), Reason::kTerminating);
-  EXPECT_EQ(reason_in({{"why", "everything is as it should be"}}), Reason::kSteady);
-  EXPECT_EQ(reason_in({{"why", "etcd is starting"}}), Reason::kOther);
+TEST(Reason, NoSentenceStandsInForIt) {
+  EXPECT_EQ(reason_in({{"why", "everything is as it should be"}}), Reason::kOther);
   EXPECT_EQ(reason_in(nlohmann::json()), Reason::kOther);
 }
 

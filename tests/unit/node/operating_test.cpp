@@ -29,12 +29,11 @@ TEST(Proxies, OnlyThoseThatTakeRequestsCanLag) {
   reports["current"].routes = "new";
   reports["lagging"].routes = reports["down"].routes = "old";
   reports["starting"].routes = "";
-  reports["released"];
+  reports["silent"];
   const Json nodes = {worker("current"), worker("lagging"), worker("down", "down"), worker("starting"),
-                      worker("released")};
+                      worker("silent")};
   const ProxyStates states = proxy_states(parse_nodes(nodes), reports, "new");
   EXPECT_THAT(states.lagging, ElementsAre("lagging"));
-  EXPECT_THAT(states.old, ElementsAre("released"));
 }
 
 TEST(Proxies, ADeployWaitsForThemForAMinute) {
@@ -55,8 +54,8 @@ TEST(Proxies, ADeployWaitsForThemForAMinute) {
     view.now = now;
     return next_step(view).next.phase == AppPhase::kRunning;
   };
-  EXPECT_TRUE(ends({{}, {"i-1"}, {"blog"}}, 110));
-  for (const ProxyStates& states : {ProxyStates{{"i-1"}, {}, {}}, ProxyStates{{}, {}, {"shop"}}}) {
+  EXPECT_TRUE(ends({{}, {"blog"}}, 110));
+  for (const ProxyStates& states : {ProxyStates{{"i-1"}, {}}, ProxyStates{{}, {"shop"}}}) {
     EXPECT_FALSE(ends(states, 159));
     EXPECT_TRUE(ends(states, 160));
   }

@@ -243,8 +243,8 @@ TEST(Swarm, AKnownLossIsWaitedForOnlyBriefly) {
   EXPECT_EQ(step(view), Kind::kWait) << "i-3 is only missing from the listing";
   view.terminated = {"i-3"};
   EXPECT_EQ(step(view), Kind::kWrite);
-  view.peers[1].contact = Contact::kOldAgent;
-  EXPECT_EQ(step(view), Kind::kWait) << "the status of i-2 comes from etcd";
+  view.peers[1].contact = Contact::kNone;
+  EXPECT_EQ(step(view), Kind::kWait) << "i-2 has not told its status";
 }
 
 TEST(Swarm, OnlyDrainingNeedsNoConfirmation) {
@@ -264,7 +264,6 @@ TEST(Swarm, OnlyDrainingNeedsNoConfirmation) {
 
 TEST(Swarm, AWorkerNeverFormsOrLeadsASwarm) {
   SwarmView view = worker();
-  view.state_in_etcd = true;
   view.state = SwarmState{"", 4, "i-4", "", {}, {}};
   EXPECT_EQ(step(view), Kind::kWait);
   view = settled();
@@ -353,18 +352,16 @@ TEST(SwarmLeader, NewNodesAreLabeledAndActivated) {
 }
 
 TEST(SwarmLeader, AnEtcdNodeIsPromotedOnlyAtItsOwnAddress) {
-  for (const Contact contact : {Contact::kDirect, Contact::kOldAgent}) {
-    SwarmView view = settled();
-    view.peers.push_back(peer(5, "etcd", false));
-    view.peers.back().contact = contact;
-    view.peers.back().membership->node = "n6";
-    view.engine.entries.push_back(entry(6, false));
-    view.engine.entries.back().labels = entry(5, true).labels;
-    view.engine.entries.back().drained = true;
-    EXPECT_EQ(step(view), Kind::kReconcile);
-    view.engine.entries.back().address = "10.0.0.5";
-    EXPECT_EQ(step(view), Kind::kWrite);
-  }
+  SwarmView view = settled();
+  view.peers.push_back(peer(5, "etcd", false));
+  view.peers.back().contact = Contact::kDirect;
+  view.peers.back().membership->node = "n6";
+  view.engine.entries.push_back(entry(6, false));
+  view.engine.entries.back().labels = entry(5, true).labels;
+  view.engine.entries.back().drained = true;
+  EXPECT_EQ(step(view), Kind::kReconcile);
+  view.engine.entries.back().address = "10.0.0.5";
+  EXPECT_EQ(step(view), Kind::kWrite);
 }
 
 TEST(SwarmLeader, AWorkerThatWasPromotedIsDemotedAndRelabeled) {

@@ -101,11 +101,10 @@ int events_command(Context& context, const Arguments& arguments) {
     nlohmann::json list = nlohmann::json::array();
     for (const ClusterEvent& each : timeline.events) list.push_back(json_of(each));
     if (command.json) {
-      context.print_json({{"events", list}, {"complete", timeline.errors.empty() && timeline.gaps.empty()}});
+      context.print_json({{"events", list}, {"complete", timeline.errors.empty()}});
     } else if (!timeline.events.empty() || timeline.errors.empty()) {
       print_events(context, timeline.events);
     }
-    for (const std::string& gap : timeline.gaps) directory.reporter.caution(gap);
     if (timeline.errors.empty()) return {};
     return Failure{timeline.errors.front()};
   });

@@ -10,6 +10,7 @@
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/nodes.h"
 #include "cli/run/task_output.h"
+#include "cluster/apps/logs.h"
 #include "cluster/apps/run.h"
 #include "cluster/pending_requests.h"
 #include "compose/secret_references.h"
@@ -107,9 +108,7 @@ int apps_run_command(Context& context, const Arguments& arguments) {
   if (!context.check(request)) return 1;
   context.terminal.set_for_result(true);
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    cluster::LogSources found;
-    cluster::LogSources* sources = command.detach || command.json ? nullptr : &found;
-    const Run requested = TRY(cluster::request_run(apps, command.rest[0], *request, sources));
+    const Run requested = TRY(cluster::request_run(apps, command.rest[0], *request, !command.detach && !command.json));
     if (command.detach) {
       if (command.json) context.print_json({{"id", requested.id}, {"name", requested.app}});
       apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\". {}",
@@ -118,7 +117,7 @@ int apps_run_command(Context& context, const Arguments& arguments) {
     }
     const Signals signals(context);
     cluster::OutputDelivery output(
-        apps, found, [&](const OutputPiece& piece) { return print_task_output(context.terminal, piece); });
+        apps, [&](const OutputPiece& piece) { return print_task_output(context.terminal, piece); });
     const Result<Run> run = cluster::await_run(apps, requested, command.json ? nullptr : &output);
     if (!run.ok()) return command.end_wait(run.error());
     const bool is_whole = context.check(output.verdict(*run));

@@ -58,10 +58,9 @@ std::string nodes_table(const Usage& usage, bool color) {
 
 Status<> print_top(Context& context, Apps& apps, const AppsCommand& command, bool watches) {
   const AppsReport report = TRY(apps.report());
-  if (report.time.empty()) TRY(apps.require_recent(report));
+  if (!report.usage) TRY(apps.require_recent(report));
   if (!command.rest.empty()) TRY(apps.report_of(report, command.rest[0]));
-  if (!report.usage) return cluster::agent_too_old("\"terrace apps top\"");
-  Usage usage = *report.usage;
+  Usage usage = report.usage.value_or(Usage());
   if (!command.rest.empty())
     std::erase_if(usage.tasks, [&](const TaskUsage& each) { return each.app != command.rest[0]; });
   if (command.json) {

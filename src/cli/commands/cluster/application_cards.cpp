@@ -18,7 +18,6 @@ namespace {
 using CardLines = std::vector<std::string>;
 
 constexpr size_t kMaxCardLines = 8;
-constexpr const char* kOlderAgent = "unknown: the agent is too old";
 
 std::string card_row(const char* name, CardLines lines) {
   if (const size_t all = lines.size(); all > kMaxCardLines) {
@@ -46,7 +45,7 @@ CardLines task_lines(const AppsReport& report, const AppReport& app) {
 }
 
 CardLines memory_lines(const AppsReport& report, const AppReport& app) {
-  if (!report.usage) return {kOlderAgent};
+  if (!report.usage) return {"not measured"};
   uint64_t sum = 0;
   int64_t measured = 0, unmeasured = 0;
   const TaskUsage* fullest = nullptr;
@@ -67,8 +66,8 @@ CardLines memory_lines(const AppsReport& report, const AppReport& app) {
   return lines;
 }
 
-CardLines deploy_lines(const AppsReport& report, const AppReport& app, int64_t now) {
-  if (!app.last_deploy) return {report.features.contains(feature::kHistory) ? "not in the history" : kOlderAgent};
+CardLines deploy_lines(const AppReport& app, int64_t now) {
+  if (!app.last_deploy) return {"not in the history"};
   const Change& change = app.last_deploy->change;
   CardLines lines = {fmt::format("{} ago, {}", age_text(change.time, now), app.last_deploy->outcome),
                      "by " + change.origin.who};
@@ -100,7 +99,7 @@ std::string application_cards(const AppsReport& report, const cluster::Verdict& 
     const std::string rows =
         card_row("Problem", is_well ? CardLines() : CardLines{worst->cause}) + card_row("Address", addresses) +
         card_row("Image", {images.begin(), images.end()}) + card_row("Tasks", task_lines(report, app)) +
-        card_row("Memory", memory_lines(report, app)) + card_row("Last deploy", deploy_lines(report, app, now)) +
+        card_row("Memory", memory_lines(report, app)) + card_row("Last deploy", deploy_lines(app, now)) +
         card_row("Last backup", backup_lines(report, app, now));
     const std::string reported = to_string(app.state);
     const std::string state = is_unknown ? "last seen " + reported : app.maintenance ? "in maintenance" : reported;

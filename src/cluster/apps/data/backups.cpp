@@ -75,8 +75,8 @@ Result<AppsReport> data_report(const Apps& apps, bool needs_backups) {
   if (!report.data) {
     const auto is_blocking = [](const std::string& each) { return each.starts_with("Deploys wait"); };
     const auto cause = std::ranges::find_if(report.problems, is_blocking);
-    if (cause == report.problems.end()) return agent_too_old("backups and the list of volumes");
-    return refuse("The swarm leader can't read its records", *cause);
+    return refuse("The swarm leader can't read its records",
+                  cause == report.problems.end() ? "To see why, run \"terrace status\"." : *cause);
   }
   if (!needs_backups || report.data->has_backups) return report;
   // The leader of an idle cluster takes a minute to notice new settings, but reads them before any request.
@@ -129,7 +129,7 @@ Result<DataJobReport> await_data_job(Apps& apps, const JobName& name, Duration t
     if (job != nullptr && !job->doing.empty() && job->doing != last.doing) apps.reporter.say("  " + job->doing);
     std::string state =
         job == nullptr ? "Waiting for the swarm leader, or for the application's other jobs" : job->doing;
-    continues = goes_on + (report.features.contains(feature::kCancel) ? cancel_advice(name.app, name.id) : "");
+    continues = goes_on + cancel_advice(name.app, name.id);
     if (const PendingRequest* own = find_request(report, name.app, name.id)) {
       for (const std::string& line : notes.news(report, *own)) apps.reporter.say("  " + line);
       if (!own->why_final.empty()) continues = goes_on + own->why_final;

@@ -119,7 +119,6 @@ class Restore {
     TRY(approve());
     TRY(copy_backup());
     if (password_.is_unsealed) TRY(import_password());
-    if (!knows_copies()) request.copies.reset();
     if (deployed() == nullptr) TRY(store_application(request));
     requested.job = TRY(request_data_job(cluster_, apps_.reporter, std::move(request),
                                          restore_job_id(cluster_, report_.data.value(), identity)));
@@ -130,18 +129,14 @@ class Restore {
   const AppReport* deployed() const {
     const AppReport* app = find_app(report_, target_);
     if (app == nullptr || app->state == AppState::kRemoving) return nullptr;
-    return app->state == AppState::kFailed && app->services.empty() && knows_copies() ? nullptr : app;
+    return app->state == AppState::kFailed && app->services.empty() ? nullptr : app;
   }
-
-  bool knows_copies() const { return report_.features.contains(feature::kVolumeCopies); }
 
   bool loads_database() const {
     return backup_.database && (options_.scope.is_whole() || options_.scope.only.contains(kDatabasePart));
   }
 
   Status<> choose_backup(const std::vector<AppBackup>& backups) {
-    if ((!options_.scope.is_whole() || options_.takes_secrets) && !knows_copies())
-      return agent_too_old("-volume, -database, -lost and -secrets");
     const std::set<std::string> wanted = wanted_parts(options_, report_);
     const AppBackup* chosen =
         options_.backup.empty() ? app::default_backup(backups, wanted, options_.scope.is_for_lost) : &backups.front();
@@ -446,19 +441,7 @@ class Restore {
   }
 
   Status<> check_copies() const {
-    for (const RestoredCopy& copy : copies_) {
-      const bool is_plain =
-          options_.node.empty() && copy.name == app::renamed_volume(copy.source, backup_.app, target_);
-      if (!is_plain && !knows_copies()) return agent_too_old("this restore");
-      TRY(check_stoppable(present_.volumes, target_, copy.name));
-    }
-    // An older leader takes each name of a folder for other data.
-    if (report_.features.contains(feature::kFolderVolumes)) return {};
-    for (const auto& [own, other] : TRY(find_shared_data(apps_, report_, {target_, composition_}))) {
-      if (own.has_driver && std::ranges::count(copies_, own.volume, &RestoredCopy::name) > 0)
-        return refuse(fmt::format("{} uses {}", other.app, own.text()),
-                      "A restore would replace its files, too. Remove it for the time of the restore.");
-    }
+    for (const RestoredCopy& copy : copies_) TRY(check_stoppable(present_.volumes, target_, copy.name));
     return {};
   }
 

@@ -76,15 +76,10 @@ Status<> check_deletable(const VolumeReport& copy, const std::string& app, bool 
                 fmt::format("Scale its services to 0, or run \"terrace apps remove {}\".", copy.app));
 }
 
-// Returns the sentence for a volume whose files are not Docker's own, or an empty string. Such files may have other
-// names, and an older leader would erase them through this one.
-Result<std::string> staying_files(const Apps& apps, const AppsReport& report, const DataRequest& request) {
+// Returns the sentence for a volume whose files are not Docker's own, or an empty string.
+Result<std::string> staying_files(const Apps& apps, const DataRequest& request) {
   const std::optional<app::StorageUse> use = TRY(find_stored_volume(apps, request.app, request.volume));
-  if (!use && !report.features.contains(feature::kFolderVolumes) && !TRY(has_all_versions(apps, request.app)))
-    return agent_too_old("deleting a volume that no stored version describes");
   if (!use || !use->has_driver) return std::string();
-  if (!report.features.contains(feature::kFolderVolumes))
-    return agent_too_old("deleting a volume with its own driver or driver_opts");
   return fmt::format("terrace forgets only the name. The files stay {}.",
                      use->storage.kind == app::Storage::kVolume ? "with its driver" : "in " + use->storage.path);
 }
@@ -132,7 +127,6 @@ std::vector<VolumeReport> all_volumes(const AppsReport& report) {
 
 Result<JobName> request_deletion(Apps& apps, const std::string& name, const std::string& node, Consent consent) {
   const AppsReport report = TRY(data_report(apps, false));
-  if (!node.empty() && !report.features.contains(feature::kVolumeCopies)) return agent_too_old("-node");
   CopyReports all = all_volumes(report);
   std::ranges::copy_if(report.data.value().leftovers, std::back_inserter(all),
                        [&](const VolumeReport& each) { return each.state == CopyState::kObsolete && !node.empty(); });
@@ -156,7 +150,7 @@ Result<JobName> request_deletion(Apps& apps, const std::string& name, const std:
     if (request.instances.size() > 1 && !is_lost && (each.is_used || is_foreign)) return needs_node(copies);
     TRY(check_deletable(each, request.app, !node.empty()));
   }
-  const std::string staying = is_lost ? "" : TRY(staying_files(apps, report, request));
+  const std::string staying = is_lost ? "" : TRY(staying_files(apps, request));
   const std::string what = is_lost ? "It is lost. The tasks that wait for a restore then start without its data."
                                    : (staying.empty() ? "This deletes its files:" : staying) + "\n" +
                                          copy_lines(copies) + "Its backups stay, but no later deploy waits for them." +
@@ -174,7 +168,6 @@ Result<JobName> request_deletion(Apps& apps, const std::string& name, const std:
 
 Result<JobName> request_move(Apps& apps, const std::string& name, const std::string& node, const std::string& target) {
   const AppsReport report = TRY(data_report(apps, true));
-  if (!report.features.contains(feature::kVolumeCopies)) return agent_too_old("moving a single volume");
   const std::string volume = name_among(report.data.value().volumes, name);
   if (std::optional<JobName> same = TRY(same_move(apps, report, volume, node, target))) {
     apps.reporter.say(fmt::format("{} is already being moved to {}.", volume, target));
@@ -201,7 +194,6 @@ Result<JobName> request_move(Apps& apps, const std::string& name, const std::str
 Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names) {
   const AppsReport all = TRY(data_report(apps, false));
   const AppReport report = TRY(apps.report_of(all, app));
-  if (!all.features.contains(feature::kVolumeCopies)) return agent_too_old("creating a volume");
   std::set<std::string> known = report.awaited_volumes, volumes;
   known.insert(report.missing_volumes.begin(), report.missing_volumes.end());
   for (const std::string& name : names) volumes.insert(whole_volume_name(app, name, known));

@@ -108,7 +108,6 @@ Task<OutputPage> OutputRelay::ask_node(OutputSource source, std::string ticket) 
   const HttpResult response = co_await parts_.network.send(std::move(request));
   const std::string node = "The task's node " + source.node;
   if (!response.ok()) co_return unreachable_output(node + " does not respond");
-  if (response->status == 404) co_return OutputPage{OutputPage::Rest::kOldAgent, node + " has an older agent."};
   if (response->status != 200) co_return unreachable_output(node + " fails: " + one_line(response->body));
   Result<OutputPage> page = from_text<OutputPage>(response->body);
   if (!page.ok()) co_return unreachable_output(node + " has sent an invalid page");

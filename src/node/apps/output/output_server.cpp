@@ -24,7 +24,7 @@ bool keeps_all_output(const nlohmann::json& container) {
 OutputPage page_of_container(const nlohmann::json& container, const Clock& clock, const std::string& root,
                              uint64_t position) {
   using enum OutputPage::Rest;
-  if (!keeps_all_output(container)) return {kOldAgent, "A manager with an older agent has started the task."};
+  if (!keeps_all_output(container)) return {kLost, "The task's log has settings that drop output."};
   const nlohmann::json& state = object_at(container, "State");
   const std::string status = text_at(state, "Status");
   // It has failed to start, or is about to start.

@@ -73,7 +73,6 @@ Json run_spec(const Run& run, const Service& service) {
     task["LogDriver"] = {{"Name", "local"}, {"Options", output_log_options()}};
   }
   Json labels{{kRunLabel, run.id}};
-  if (service.labels.contains(kIdleLabel)) labels[kRunOfLabel] = service.id;
   if (service.labels.contains(kRegistryErrorLabel))
     labels[kRegistryErrorLabel] = label_text(service.labels, kRegistryErrorLabel);
   return {{"Name", run.name()},

@@ -10,11 +10,9 @@ Task<Status<>> RecordStore::read_keys() {
   const Result<std::vector<KeyValue>> stored = co_await etcd_.list(endpoint_, prefix);
   if (!stored.ok()) co_return Failure{stored.error()};
   records_.clear();
-  revisions_.clear();
   for (const KeyValue& each : *stored) {
     const std::string app = each.key.substr(prefix.size());
     if (!check_app_name(app).ok()) continue;
-    revisions_[app] = each.mod_revision;
     const Result<AppRecord> parsed = from_text<AppRecord>(each.value);
     warnings_.check("the record of " + app, parsed);
     if (parsed.ok()) records_[app] = *parsed;
@@ -33,16 +31,10 @@ Task<Result<bool>> RecordStore::read_object() {
 }
 
 Task<Status<>> RecordStore::refresh() {
-  in_etcd_ = has_old_agents_ && has_old_agents_();
-  if (in_etcd_) {
-    object_.reset();
-    co_return co_await read_keys();
-  }
   if (object_) co_return Status<>();
   const Result<bool> found = co_await read_object();
   if (!found.ok()) co_return Failure{found.error()};
   if (*found) co_return Status<>();
-  // The first leader after the old agents takes their records over.
   CO_TRY(co_await read_keys());
   const StoredObject missing;
   const Status<> written = co_await kAppRecords.update(bucket_, missing, records_);
@@ -55,12 +47,7 @@ Task<Status<>> RecordStore::write_key(std::string app, std::optional<AppRecord> 
   const std::string key = kAppRecordKeys + app;
   if (!record) co_return co_await etcd_.erase(endpoint_, key);
   const std::string text = to_text(*record);
-  if (!in_etcd_) co_return co_await etcd_.put(endpoint_, key, text, 0);
-  const uint64_t revision = revisions_[app];
-  const Result<bool> written = co_await etcd_.put_if(endpoint_, key, text, 0, revision);
-  if (!written.ok()) co_return Failure{written.error()};
-  if (!*written) co_return fail_with(Error::kConflict, "another node has changed the record of " + app);
-  co_return co_await read_keys();  // for the new revision
+  co_return co_await etcd_.put(endpoint_, key, text, 0);
 }
 
 Task<Status<>> RecordStore::write_object(std::string app, std::optional<AppRecord> record) {
@@ -76,7 +63,6 @@ Task<Status<>> RecordStore::write_object(std::string app, std::optional<AppRecor
 }
 
 Task<Status<>> RecordStore::write(std::string app, std::optional<AppRecord> record) {
-  if (in_etcd_) co_return co_await write_key(std::move(app), std::move(record));
   const Status<> written = co_await write_object(app, record);
   if (!written.ok()) co_return written;
   const Status<> copied = co_await write_key(std::move(app), std::move(record));

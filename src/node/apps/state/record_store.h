@@ -1,10 +1,8 @@
 // The applications' records. A record says which version runs and at which scale, so they are kept where workers cannot
-// write: in one object of the bucket, which the swarm's leader caches. etcd gets a copy for old agents. While an etcd
-// node runs one, that copy counts.
+// write: in one object of the bucket, which the swarm's leader caches. etcd gets a copy, which counts only if the
+// object is missing. 0.1.0 has stored them only there.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 
@@ -19,17 +17,12 @@ inline constexpr const char* kAppRecordKeys = "terrace/apps/";  // in etcd, foll
 
 class RecordStore {
  public:
-  RecordStore(DurableStore& bucket, EtcdClient& etcd, std::string endpoint, std::function<bool()> has_old_agents,
-              Log& log)
-      : bucket_(bucket),
-        etcd_(etcd),
-        endpoint_(std::move(endpoint)),
-        has_old_agents_(std::move(has_old_agents)),
-        warnings_(log) {}
+  RecordStore(DurableStore& bucket, EtcdClient& etcd, std::string endpoint, Log& log)
+      : bucket_(bucket), etcd_(etcd), endpoint_(std::move(endpoint)), warnings_(log) {}
 
   // Reads the records, unless they are cached. After an error the previous ones stay.
   Task<Status<>> refresh();
-  bool is_in_bucket() const { return !in_etcd_ && object_; }
+  bool is_in_bucket() const { return object_.has_value(); }
   const AppRecords& records() const { return records_; }
 
   // Replaces a record, or deletes it. Fails if another node has written since the records were read, which means that
@@ -45,12 +38,9 @@ class RecordStore {
   DurableStore& bucket_;
   EtcdClient& etcd_;
   std::string endpoint_;
-  std::function<bool()> has_old_agents_;
   WarnOnce warnings_;
   AppRecords records_;
-  bool in_etcd_ = false;                       // as of the last refresh
-  std::map<std::string, uint64_t> revisions_;  // of the keys
-  std::optional<StoredObject> object_;         // nullopt if it must be read
+  std::optional<StoredObject> object_;  // nullopt if it must be read
 };
 
 }  // namespace terrace::node

@@ -17,10 +17,10 @@ ProxyStates proxy_states(const std::vector<SwarmNode>& nodes, const WorkerReport
     if (!node.is_schedulable() || node.role != "worker") continue;
     const std::string& instance = node.instance;
     const auto report = reports.find(instance);
-    if (report != reports.end()) states.unserved.insert(report->second.unserved.begin(), report->second.unserved.end());
-    const std::optional<std::string> loaded = report == reports.end() ? std::nullopt : report->second.routes;
-    if (!loaded) states.old.insert(instance);
-    if (loaded && !loaded->empty() && *loaded != routes) states.lagging.insert(instance);
+    if (report == reports.end()) continue;
+    states.unserved.insert(report->second.unserved.begin(), report->second.unserved.end());
+    const std::string loaded = report->second.routes.value_or("");
+    if (!loaded.empty() && loaded != routes) states.lagging.insert(instance);
   }
   return states;
 }

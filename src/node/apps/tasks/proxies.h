@@ -13,7 +13,6 @@ namespace terrace::node {
 // Counts only the workers that are up and not leaving, and whose proxies take requests.
 struct ProxyStates {
   std::set<std::string> lagging;   // the instances that have other routes
-  std::set<std::string> old;       // those whose agents do not tell
   std::set<std::string> unserved;  // the hosts for which one of them has no server
 
   // Returns whether a request for one of these services may fail at a proxy, although the service runs.

@@ -30,8 +30,6 @@ void add_what_its_node_sees(SwarmTask& task, const WorkerReport& report) {
   if (report.open_ports.contains(task.id)) task.open_ports = report.open_ports.at(task.id);
   task.is_ready = report.ready.contains(task.id);
   if (report.enders && report.enders->contains(task.id)) task.ender = report.enders->at(task.id);
-  if (!report.enders && report.exits.contains(task.id))
-    task.ender = report.exits.at(task.id).empty() ? Ender::kOldAgent : Ender::kDocker;
 }
 
 }  // namespace

@@ -32,13 +32,13 @@ struct WorkerReport {
   std::map<std::string, std::string> exits;      // exit_cause() of its last exited tasks, by their ids
   std::set<std::string> unserved;                // the hosts for which its proxy has no server
   std::map<std::string, uint64_t> volumes = {};  // their sizes in bytes, rounded, by name
-  std::optional<std::string> routes = {};        // Proxy::loaded_routes(); nullopt with older agents
+  std::optional<std::string> routes = {};        // Proxy::loaded_routes()
   std::map<std::string, TaskLoad> tasks = {};    // of the running ones, by their ids
   std::optional<NodeLoad> node = {};
   std::optional<VolumeInventory> inventory = {};                    // nullopt unless it is complete
   std::map<std::string, std::set<std::string>> image_volumes = {};  // filled_image_volumes()
   std::map<std::string, std::string> closed_ports = {};  // closed_port_cause() of its public tasks, by their ids
-  // Who has ended the tasks of `exits`, once that is known. nullopt with older agents.
+  // Who has ended the tasks of `exits`, once that is known. A leader of 0.4.0 needs the member.
   std::optional<std::map<std::string, Ender>> enders = {};
   std::map<std::string, std::set<int>> open_ports = {};  // the TCP ports of tasks in their first seconds, by their ids
   std::set<std::string> ready = {};                      // see SwarmTask::is_ready
