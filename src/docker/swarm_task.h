@@ -66,6 +66,7 @@ struct SwarmTask {
   std::vector<TaskAddress> addresses = {};
   // Docker does not list the rest. The leader adds it from the report of the task's node.
   Ender ender = Ender::kNotTold;
+  bool is_ended_by_reboot = false;  // it was still running when its node went down
   std::set<int> open_ports = {};
   bool is_ready = false;  // its image has a health check, or exposes one of those ports
 

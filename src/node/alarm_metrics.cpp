@@ -4,7 +4,6 @@
 
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "node/database/rotation.h"
 
 namespace terrace::node {
 
@@ -28,8 +27,8 @@ std::set<std::string> recent_failures(const AppsReport& report, int64_t now) {
         failures.insert(run.name());
     }
   }
-  for (const std::string& problem : report.problems) {
-    if (std::string rotation = failed_rotation_in(problem); !rotation.empty()) failures.insert(std::move(rotation));
+  for (const SwarmProblem& problem : report.problems) {
+    if (problem.kind == SwarmProblem::kFailedRotation) failures.insert(problem.subject + " keeps its password");
   }
   return failures;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include "base/age.h"
 #include "records/fields.h"
 
@@ -12,6 +13,37 @@ namespace {
 constexpr Duration kLongestRollout = std::chrono::minutes(15);  // the leader gives one up after ten
 constexpr std::array kServicePhases = {"starting", "running", "done", "failed", "idle"};
 constexpr std::array kAppStates = {"running", "deploying", "failed", "rolled back", "degraded", "removing", "unknown"};
+constexpr std::array kProblemKinds = {"failure", "notice", "node_down", "volume_loss", "unreadable", "failed_rotation"};
+
+// The leader of 0.4.0 reports its problems only as sentences.
+SwarmProblem problem_of_0_4_0(const std::string& message, const std::vector<AppReport>& apps) {
+  static constexpr std::pair<std::string_view, SwarmProblem::Kind> kBeginnings[] = {
+      {"The node ", SwarmProblem::kNodeDown},
+      {"The manager ", SwarmProblem::kNodeDown},
+      {"Deploys wait, because ", SwarmProblem::kUnreadable},
+      {"Failed to rotate the database password of ", SwarmProblem::kFailedRotation},
+      {"Scaling the workers from ", SwarmProblem::kNotice},
+      {"An older agent has deployed ", SwarmProblem::kNotice},
+      {"The secret database_url of ", SwarmProblem::kNotice}};
+  for (const auto& [beginning, kind] : kBeginnings) {
+    if (!message.starts_with(beginning)) continue;
+    const bool has_subject = kind == SwarmProblem::kNodeDown || kind == SwarmProblem::kFailedRotation;
+    const std::string rest = has_subject ? message.substr(beginning.size()) : "";
+    return {message, kind, rest.substr(0, rest.find_first_of(" :"))};
+  }
+  const auto has_loss = [&](const AppReport& app) {
+    return std::ranges::count(app.services, message, &ServiceView::volume_loss) > 0;
+  };
+  return {message, std::ranges::any_of(apps, has_loss) ? SwarmProblem::kVolumeLoss : SwarmProblem::kFailure};
+}
+
+// It reports ports only as "8080 -> 80/tcp".
+void add_ports_of_0_4_0(ServiceView& service) {
+  for (const std::string& text : service.ports) {
+    if (text.find(" -> ") != std::string::npos)
+      service.published[text.substr(text.find('/') + 1)].insert(std::strtoull(text.c_str(), nullptr, 10));
+  }
+}
 
 }  // namespace
 
@@ -66,14 +98,12 @@ uint64_t AppReport::done() const {
   return static_cast<uint64_t>(std::ranges::count(services, ServicePhase::kDone, &ServiceView::phase));
 }
 
-std::string node_down_text(const std::string& instance, bool is_manager) {
-  return (is_manager ? "The manager " : "The node ") + instance + " is down.";
-}
-
 void describe(Fields& fields, ServiceView& service) {
   fields.required("name", service.name);
   fields.always("image", service.image);
   fields.always("ports", service.ports);
+  fields.optional("published", service.published);
+  if (fields.is_reading() && !fields.has("published")) add_ports_of_0_4_0(service);
   fields.always("version", service.version);
   fields.always("tasks", service.desired);
   fields.always("running", service.running);
@@ -129,11 +159,24 @@ void describe(Fields& fields, AppReport& app) {
   for (Run& run : *app.runs) run.app = app.name;
 }
 
+void describe(Fields& fields, SwarmProblem& problem) {
+  fields.required("message", problem.message);
+  fields.always("code", AsWord<SwarmProblem::Kind>{problem.kind, kProblemKinds, SwarmProblem::kFailure});
+  fields.optional("subject", problem.subject);
+}
+
 void describe(Fields& fields, AppsReport& report) {
   fields.layout = Layout::kIndented;
   fields.required("time", report.time);
   fields.always("applications", report.applications);
-  fields.always("problems", report.problems);
+  std::vector<std::string> messages;
+  messages.reserve(report.problems.size());
+  for (const SwarmProblem& each : report.problems) messages.push_back(each.message);
+  fields.always("problems", messages);
+  fields.optional("problem_details", report.problems);
+  if (report.problems.empty()) {
+    for (const std::string& each : messages) report.problems.push_back(problem_of_0_4_0(each, report.applications));
+  }
   fields.always("instances", report.instances);
   fields.optional("domain", report.domain);
   fields.optional("more_domains", report.more_domains);

@@ -51,14 +51,15 @@ struct ServiceView {
   std::string image;
   std::optional<std::string> digest;  // empty if the image is not pinned; reports from before 0.4.0 may lack it
   std::vector<std::string> ports;     // "5080 -> 5000/tcp"
-  std::vector<std::string> hosts;     // its public names
-  std::string version;                // of the application
-  std::string deploy;                 // id of the rendering that created it
-  std::string alarm;                  // CloudWatch alarm that can fail a rollout; may be empty
-  Duration watch{0};                  // how long that alarm is watched
-  std::string schedule;               // a cron line; may be empty
-  Duration timeout{0};                // of its runs
-  std::map<std::string, std::string> containers;  // a running one on each instance
+  std::map<std::string, std::set<uint64_t>> published;  // the ports that it has on nodes, by protocol
+  std::vector<std::string> hosts;                       // its public names
+  std::string version;                                  // of the application
+  std::string deploy;                                   // id of the rendering that created it
+  std::string alarm;                                    // CloudWatch alarm that can fail a rollout; may be empty
+  Duration watch{0};                                    // how long that alarm is watched
+  std::string schedule;                                 // a cron line; may be empty
+  Duration timeout{0};                                  // of its runs
+  std::map<std::string, std::string> containers;        // a running one on each instance
   bool is_global = false;
   bool has_ended_tasks = false;  // by design; any update of the service would run them again
   uint64_t desired = 0;          // tasks
@@ -138,10 +139,25 @@ struct AppReport {
   bool is_overdue(int64_t now) const;
 };
 
+// The command line of 0.4.0 still tells the kind from the message. So the wording must fit problem_of_0_4_0().
+struct SwarmProblem {
+  enum Kind : uint8_t {
+    kFailure,  // also stands for the kinds of later versions
+    kNotice,   // needs no operator
+    kNodeDown,
+    kVolumeLoss,  // repeats a ServiceView::volume_loss
+    kUnreadable,  // deploys wait for an object in the bucket
+    kFailedRotation,
+  };
+  std::string message;  // whole sentences
+  Kind kind = kFailure;
+  std::string subject = {};  // the instance that is down, or the application whose password is not rotated
+};
+
 struct AppsReport {
   std::string time;  // RFC 3339
   std::vector<AppReport> applications;
-  std::vector<std::string> problems;                   // whole sentences about unreachable nodes and invalid input
+  std::vector<SwarmProblem> problems;
   std::vector<std::string> instances = {};             // that run tasks
   std::optional<NodeVolumes> volumes = {};             // reports from before 0.4.0 may lack it
   std::optional<std::string> domain = {};              // of public HTTPS; empty while that is off, nullopt as above
@@ -156,10 +172,6 @@ struct AppsReport {
   std::optional<Usage> usage = {};             // reports from before 0.4.0 may lack it
   std::vector<PendingRequest> requests = {};   // the oldest first
 };
-
-// Returns the entry of AppsReport::problems for an unreachable node. 0.4.0 reports such a node by this text
-// alone, so the wording is part of the report's format.
-std::string node_down_text(const std::string& instance, bool is_manager);
 
 void describe(Fields& fields, AppReport& app);
 void describe(Fields& fields, AppsReport& report);

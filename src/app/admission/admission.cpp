@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include "app/admission/confinement.h"
 #include "app/admission/image_fit.h"
@@ -77,14 +76,12 @@ class Admission {
 
   // Only one application can publish a port on all nodes.
   Status<AppProblem> check_ports_are_free(const AppsReport& report) const {
-    static const RE2 kReported(R"((\d+) -> \d+/(\w+))");
     std::map<std::pair<std::string, int>, std::string> owners;  // by protocol and port
-    std::pair<std::string, int> key;
     for (const AppReport& other : report.applications) {
-      if (other.name == app_ || other.state != AppState::kRunning) continue;
+      if (other.name == app_ || other.state == AppState::kRemoving) continue;
       for (const ServiceView& service : other.services) {
-        for (const std::string& port : service.ports) {
-          if (RE2::FullMatch(port, kReported, &key.second, &key.first)) owners[key] = other.name;
+        for (const auto& [protocol, numbers] : service.published) {
+          for (const uint64_t number : numbers) owners[{protocol, static_cast<int>(number)}] = other.name;
         }
       }
     }

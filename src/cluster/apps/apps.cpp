@@ -253,7 +253,7 @@ Status<> Apps::require_recent(const AppsReport& report) const {
   if (is_recent(report)) return {};
   std::string detail = report.time.empty() ? "No manager has reported yet. "
                                            : fmt::format("No manager has reported since {}. ", report.time);
-  for (const std::string& each : report.problems) detail += each + " ";
+  for (const SwarmProblem& each : report.problems) detail += each.message + " ";
   if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
   return fail_with(has_request_ ? Error::kTimeout : Error::kOther, "The swarm is not responding",
                    detail + "To see why, run \"terrace status\".");

@@ -33,7 +33,10 @@ class Observed {
  public:
   explicit Observed(const HealthFacts& facts) : facts_(facts) {
     for (const Machine& machine : facts.machines) machines_[machine.id] = &machine;
-    if (facts.swarm) swarm_problems_.insert(facts.swarm->problems.begin(), facts.swarm->problems.end());
+    if (!facts.swarm) return;
+    for (const SwarmProblem& each : facts.swarm->problems) {
+      if (each.kind == SwarmProblem::kNodeDown) down_in_swarm_.insert(each.subject);
+    }
   }
 
   const Machine* machine(const std::string& id) const {
@@ -64,9 +67,7 @@ class Observed {
            });
   }
 
-  bool is_down_in_swarm(const std::string& id) const {
-    return swarm_problems_.contains(node_down_text(id, false)) || swarm_problems_.contains(node_down_text(id, true));
-  }
+  bool is_down_in_swarm(const std::string& id) const { return down_in_swarm_.contains(id); }
 
   NodeStage stage(const Node& node) const {
     if (node.lifecycle.starts_with("Pending") || node.state == "pending") return NodeStage::kLaunching;
@@ -83,7 +84,7 @@ class Observed {
  private:
   const HealthFacts& facts_;
   std::map<std::string_view, const Machine*> machines_;
-  std::set<std::string_view> swarm_problems_;
+  std::set<std::string_view> down_in_swarm_;
 };
 
 std::string console_command(const std::string& id) {

@@ -1,7 +1,6 @@
 #include "cluster/health/health_applications.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 
@@ -164,15 +163,6 @@ class AppJudge {
   std::set<std::string> causes_;  // the services of a volume have the same
 };
 
-// Released agents give their sentences no severity, so these beginnings are part of the report's format. Any other
-// sentence needs an operator.
-bool is_only_news(const std::string& sentence) {
-  constexpr std::array kBeginnings = {"Scaling the workers from ", "The workers grow from ", "The workers shrink from ",
-                                      "An older agent has deployed ", "The secret database_url of "};
-  return sentence.ends_with(" is down.") ||  // a node that has left its group
-         std::ranges::any_of(kBeginnings, [&](const char* beginning) { return sentence.starts_with(beginning); });
-}
-
 void add_swarm_messages(Level level, const char* code, const char* summary, std::vector<std::string> sentences,
                         std::vector<Problem>& problems) {
   if (const size_t all = sentences.size(); all > kSwarmMessagesShown) {
@@ -281,19 +271,18 @@ void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::
 
 std::vector<Problem> application_problems(const HealthFacts& facts, const AppsReport& report) {
   std::vector<Problem> problems;
-  std::set<std::string> judged;  // of the report's sentences
-  for (const AppReport& app : report.applications) {
-    AppJudge(app, facts.now_s, problems).run();
-    for (const ServiceView& service : app.services) judged.insert(service.volume_loss);
-  }
+  for (const AppReport& app : report.applications) AppJudge(app, facts.now_s, problems).run();
+  std::set<std::string> judged;  // the nodes that have problems of their own if they are down
   for (const Group& group : facts.groups) {
-    for (const Node& node : group.nodes) judged.insert({node_down_text(node.id, false), node_down_text(node.id, true)});
+    for (const Node& node : group.nodes) judged.insert(node.id);
   }
   add_blocking_requests(report, facts.now_s, problems);
   if (report.data) add_backup_problems(facts, *report.data, problems);
   std::vector<std::string> news, failures;
-  for (const std::string& sentence : report.problems) {
-    if (!judged.contains(sentence)) (is_only_news(sentence) ? news : failures).push_back(sentence);
+  for (const SwarmProblem& each : report.problems) {
+    const bool is_down = each.kind == SwarmProblem::kNodeDown;
+    if (each.kind == SwarmProblem::kVolumeLoss || (is_down && judged.contains(each.subject))) continue;
+    (is_down || each.kind == SwarmProblem::kNotice ? news : failures).push_back(each.message);
   }
   add_swarm_messages(Level::kWarning, "swarm_problem", "The swarm reports a problem", std::move(failures), problems);
   add_swarm_messages(Level::kNotice, "swarm_message", "The swarm reports a change", std::move(news), problems);

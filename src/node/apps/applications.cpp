@@ -209,9 +209,10 @@ void Applications::add_unreadable(AppsReport& report) const {
     if (each && needs_operator(*each)) errors.push_back(*each);
   }
   for (const auto& [stage, error] : unreadable_) errors.push_back(error);
-  for (const Error& error : errors) report.problems.push_back("Deploys wait, because " + sentences_of(error));
+  for (const Error& error : errors)
+    report.problems.push_back({"Deploys wait, because " + sentences_of(error), SwarmProblem::kUnreadable});
   const bool is_blocked = !has_records_ || !desired_.is_loaded() || !volumes_.is_loaded() || !stacks_.is_current();
-  if (is_blocked && !errors.empty()) report.blocked = report.problems.back();
+  if (is_blocked && !errors.empty()) report.blocked = report.problems.back().message;
   if (observed_.has_records_in_bucket() && !observed_.records().empty()) report.objects.insert(kAppRecords.key);
   if (volumes_.has_stored_ledger() && !volumes_.ledger().copies.empty()) report.objects.insert(kVolumeLedger.key);
   if (runs_.has_stored_book()) report.objects.insert(kRunBook.key);
@@ -235,9 +236,9 @@ AppsReport Applications::report() const {
   if (has_records_ && stacks_.was_read()) deployer_.add_to(report);
   if (has_records_) inbox_.add_to(report, deployer_.obstacles());
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
-  report.problems.insert(report.problems.end(), repository_.problems().begin(), repository_.problems().end());
-  for (std::string& problem : databases_.problems()) report.problems.push_back(std::move(problem));
-  if (!workers_.last_change().empty()) report.problems.push_back(workers_.last_change());
+  for (const std::string& problem : repository_.problems()) report.problems.push_back({problem});
+  for (SwarmProblem& problem : databases_.problems()) report.problems.push_back(std::move(problem));
+  if (!workers_.last_change().empty()) report.problems.push_back({workers_.last_change(), SwarmProblem::kNotice});
   return report;
 }
 

@@ -14,17 +14,19 @@ namespace {
 
 constexpr Duration kActiveUsageInterval = std::chrono::seconds(5);
 
-std::vector<std::string> unreachable_nodes(const std::vector<SwarmNode>& nodes) {
-  std::vector<std::string> sentences;
+std::vector<SwarmProblem> unreachable_nodes(const std::vector<SwarmNode>& nodes) {
+  std::vector<SwarmProblem> problems;
   for (const SwarmNode& node : nodes) {
     const bool is_unreachable = node.is_manager && !node.is_reachable;
-    if (is_unreachable || !node.is_up()) sentences.push_back(node_down_text(node.display_name(), node.is_manager));
+    if (!is_unreachable && node.is_up()) continue;
+    problems.push_back({fmt::format("The {} {} is down.", node.is_manager ? "manager" : "node", node.display_name()),
+                        SwarmProblem::kNodeDown, node.display_name()});
   }
-  return sentences;
+  return problems;
 }
 
-std::string left_alone(const std::string& app, const Error& error) {
-  return fmt::format("{} is left as it is, because {}", app, sentences_of(error));
+SwarmProblem left_alone(const std::string& app, const Error& error) {
+  return {fmt::format("{} is left as it is, because {}", app, sentences_of(error))};
 }
 
 // Stands in for a record that is missing or can't be read. `services` is not empty.
@@ -57,10 +59,11 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
   }
   for (const Service& service : observed.docker().services) {
     if (!lacks_lock(service)) continue;
-    report.problems.push_back(fmt::format(
-        "An older agent has deployed {0} of {1}, so two tasks can have its volume after a network failure. Deploy {1} "
-        "again, which restarts {0}.",
-        service.name, service.app));
+    report.problems.push_back({fmt::format("An older agent has deployed {0} of {1}, so two tasks can have its volume "
+                                           "after a network failure. Deploy {1} "
+                                           "again, which restarts {0}.",
+                                           service.name, service.app),
+                               SwarmProblem::kNotice});
   }
   return report;
 }

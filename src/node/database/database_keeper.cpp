@@ -59,18 +59,18 @@ void DatabaseKeeper::reconcile(const std::set<std::string>& apps, const IsUsed& 
   if (should_read_) start(read());
 }
 
-std::vector<std::string> DatabaseKeeper::problems() const {
-  std::vector<std::string> sentences;
-  if (!apps_.empty() && !error_.empty()) sentences.push_back("Failed to manage the databases: " + error_);
+std::vector<SwarmProblem> DatabaseKeeper::problems() const {
+  std::vector<SwarmProblem> all;
+  if (!apps_.empty() && !error_.empty()) all.push_back({"Failed to manage the databases: " + error_});
   for (const auto& [app, problem] : problems_) {
-    if (!problem.empty()) sentences.push_back(problem);
+    if (!problem.message.empty()) all.push_back(problem);
   }
-  return sentences;
+  return all;
 }
 
 std::string DatabaseKeeper::problem_of(const std::string& app) const {
   if (!error_.empty()) return error_;
-  return problems_.contains(app) ? problems_.at(app) : "";
+  return problems_.contains(app) ? problems_.at(app).message : "";
 }
 
 void DatabaseKeeper::start(Outcome work) {

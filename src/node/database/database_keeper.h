@@ -33,9 +33,8 @@ class DatabaseKeeper {
   // Makes the keeper read its book, the secrets and the requests again, once it has no step to take.
   void expect_requests() { should_read_ = true; }
 
-  // Returns whole sentences.
-  std::vector<std::string> problems() const;
-  // Returns those that concern an application's database, or an empty string.
+  std::vector<SwarmProblem> problems() const;
+  // Returns the message that concerns an application's database, or an empty string.
   std::string problem_of(const std::string& app) const;
 
  private:
@@ -67,7 +66,7 @@ class DatabaseKeeper {
   StoredObject book_object_;
   std::map<std::string, StoredUrl> urls_;  // these three by application
   std::map<std::string, RotationRequest> requests_;
-  std::map<std::string, std::string> problems_;
+  std::map<std::string, SwarmProblem> problems_;
   int64_t read_ = 0;  // when the last successful read() began
   bool must_read_ = true;
   bool should_read_ = false;

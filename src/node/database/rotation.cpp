@@ -11,7 +11,6 @@ namespace {
 // AWS accepts a signature for at most 15 minutes. The rest is for the difference between two nodes' clocks.
 constexpr int64_t kLateWriteSeconds = kSendWithinSeconds + int64_t{19} * 60;
 constexpr int64_t kOldPasswordOverdueSeconds = int64_t{2} * 3600;  // longer than a run's default timeout
-constexpr std::string_view kFailedRotation = "Failed to rotate the database password of ";
 
 void clear_failures(DatabaseRecord& record) {
   record.failures = record.failed = 0;
@@ -101,27 +100,28 @@ DatabaseStep next_database_step(const DatabasePolicy& policy, const DatabaseView
   return {Kind::kSetPassword, std::move(after)};
 }
 
-std::string database_problem(const DatabaseView& view, const DatabaseRecord& record) {
+SwarmProblem database_problem(const DatabaseView& view, const DatabaseRecord& record) {
+  const auto failed_rotation = [&](const std::string& why) {
+    return SwarmProblem{fmt::format("Failed to rotate the database password of {}: {}.", view.app, why),
+                        SwarmProblem::kFailedRotation, view.app};
+  };
   if (view.url && view.url->is_set_by_hand(record))
-    return fmt::format(
-        "The secret database_url of {0} was set by hand, so terrace does not manage it. To replace it with a managed "
-        "one, run \"terrace apps secret remove {0} database_url\".",
-        view.app);
+    return {fmt::format("The secret database_url of {0} was set by hand, so terrace does not manage it. To replace it "
+                        "with a managed "
+                        "one, run \"terrace apps secret remove {0} database_url\".",
+                        view.app),
+            SwarmProblem::kNotice};
   if (!record.error.empty() && record.current.serial == 0)
-    return fmt::format("Failed to create the database of {}: {}.", view.app, record.error);
-  if (!record.error.empty()) return fmt::format("{}{}: {}.", kFailedRotation, view.app, record.error);
+    return {fmt::format("Failed to create the database of {}: {}.", view.app, record.error)};
+  if (!record.error.empty()) return failed_rotation(record.error);
   const bool is_overdue = !view.url || view.now - record.stored >= kOldPasswordOverdueSeconds;
   const bool is_held = std::ranges::any_of(record.versions, [&](const auto& each) {
     return each.second != record.current.login && view.used.contains(each.first);
   });
   if (is_overdue && is_held && !record.next)
-    return fmt::format("{}{}: a service or a run still uses the old password, which stays valid. Deploy {} again.",
-                       kFailedRotation, view.app, view.app);
+    return failed_rotation(
+        fmt::format("a service or a run still uses the old password, which stays valid. Deploy {} again", view.app));
   return {};
-}
-
-std::string failed_rotation_in(const std::string& problem) {
-  return problem.starts_with(kFailedRotation) ? problem.substr(0, problem.find(':')) : "";
 }
 
 }  // namespace terrace::node

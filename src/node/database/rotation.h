@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "records/apps_report.h"
 #include "records/databases.h"
 
 namespace terrace::node {
@@ -70,9 +71,7 @@ bool may_arrive_after(const DatabaseRecord& record, int64_t time);
 // Returns the pause after a number of failures in a row.
 int64_t back_off_seconds(int64_t failures);
 
-// Returns a sentence for AppsReport::problems, or an empty string.
-std::string database_problem(const DatabaseView& view, const DatabaseRecord& record);
-// Returns such a sentence without its cause if it reports a failed rotation, or else an empty string.
-std::string failed_rotation_in(const std::string& problem);
+// Its message is empty if there is none.
+SwarmProblem database_problem(const DatabaseView& view, const DatabaseRecord& record);
 
 }  // namespace terrace::node

@@ -25,7 +25,7 @@ struct Known {
     AppReport& blog = report.applications.emplace_back();
     blog.name = "blog";
     blog.state = AppState::kRunning;
-    blog.services.emplace_back().ports = {"8080 -> 80/tcp"};
+    blog.services.emplace_back().published["tcp"] = {8080};
     const VolumeReport copy{.name = "db", .app = "blog", .instance = "i-1", .is_used = true, .services = {"web"}};
     shared = shared_uses(storage_uses("shop", version("volumes: ['db:/db']", "volumes: {db: {name: db}}")),
                          reported_uses({copy}));
@@ -68,6 +68,16 @@ TEST(Admission, AnotherApplicationTakesOnlyItsOwnPort) {
        {"'8080:80/udp'", "'8081:80'", "'8080'", "'7000-8079:7000-8079'", "{published: 8080, target: 80, mode: host}"})
     EXPECT_TRUE(admit("shop", version(std::string("ports: [") + port + "]"), {.report = &known.report}).ok()) << port;
   EXPECT_TRUE(admit("blog", version("ports: ['8080:80']"), {.report = &known.report}).ok());
+}
+
+TEST(Admission, AnApplicationHasItsPortsUntilItIsRemoved) {
+  using enum AppState;
+  Known known;
+  for (const AppState state : {kRunning, kDeploying, kFailed, kRolledBack, kDegraded, kRemoving, kUnknown}) {
+    known.report.applications[0].state = state;
+    EXPECT_EQ(admit("shop", version("ports: ['8080:80']"), {.report = &known.report}).ok(), state == kRemoving)
+        << to_string(state);
+  }
 }
 
 }  // namespace terrace::admission_test

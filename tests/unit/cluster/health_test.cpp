@@ -110,8 +110,14 @@ std::vector<Fault> health_faults() {
       {"group_capacity", 2, [](F& f) { f.groups[1].nodes[0].lifecycle = "Pending"; }},
       {"node_unregistered", 2, [](F& f) { f.machines[4].id = "i-other"; }},
       {"node_not_in_swarm", 2, [](F& f) { f.machines[3].metadata["containers"] = "joining"; }},
-      {"node_not_in_swarm", 2, [](F& f) { f.swarm->problems.emplace_back("The node i-w1 is down."); }},
-      {"node_not_in_swarm", 2, [](F& f) { f.swarm->problems.emplace_back("The manager i-e1 is down."); }},
+      {"node_not_in_swarm", 2,
+       [](F& f) {
+         f.swarm->problems.push_back({"It is down.", SwarmProblem::kNodeDown, "i-w1"});
+       }},
+      {"node_not_in_swarm", 2,
+       [](F& f) {
+         f.swarm->problems.push_back({"It is down.", SwarmProblem::kNodeDown, "i-e1"});
+       }},
       {"node_restarted", 2, [](F& f) { f.machines[3].restarted = true; }},
       {"node_clock", 2, [](F& f) { f.machines[3].clock_ahead_s = -600; }},
       {"node_disk_full", 2,
@@ -157,8 +163,11 @@ std::vector<Fault> health_faults() {
       {"app_crash_loop", 2, [=](F& f) { app(f).services[0].warnings["crash_loop"] = "a"; }},
       {"app_of_a_newer_agent", 2, [=](F& f) { app(f).services[0].warnings["of_a_newer_agent"] = "a"; }},
       {"app_secret_rejected", 0, [=](F& f) { app(f).rejected_secrets = {"key"}; }},
-      {"swarm_problem", 2, [](F& f) { f.swarm->problems.emplace_back("Failed to create the database of shop: no."); }},
-      {"swarm_problem", 2, [](F& f) { f.swarm->problems.emplace_back("Deploys wait, because a file is damaged."); }},
+      {"swarm_problem", 2, [](F& f) { f.swarm->problems.push_back({"The database of shop is down."}); }},
+      {"swarm_problem", 2,
+       [](F& f) {
+         f.swarm->problems.push_back({"A file is damaged.", SwarmProblem::kUnreadable});
+       }},
       {"ca_missing", 2, [](F& f) { f.is_ca_published = false; }},
       {"snapshot_old", 2, [](F& f) { f.snapshots.clear(); }},
       {"snapshot_old", 2, [](F& f) { f.snapshots = {node::snapshot_key(std::chrono::seconds(kNow_s - 3 * 3600))}; }},
@@ -169,7 +178,10 @@ std::vector<Fault> health_faults() {
       {"stack_interrupted", 2, [](F& f) { f.stacks.emplace_back().condition = Condition::kInterrupted; }},
       {"unreadable", 1, [](F& f) { f.stacks.emplace_back().condition = Condition::kUnreadable; }},
       {"stack_changed", 0, [](F& f) { f.stacks.emplace_back().condition = Condition::kChanged; }},
-      {"swarm_message", 0, [](F& f) { f.swarm->problems.emplace_back("The workers grow from 1 to 2."); }},
+      {"swarm_message", 0,
+       [](F& f) {
+         f.swarm->problems.push_back({"The workers grow from 1 to 2.", SwarmProblem::kNotice});
+       }},
   };
 }
 
@@ -370,7 +382,8 @@ TEST(Health, TheVerdictOnAThousandBrokenNodesIsShort) {
     Node node = workers.nodes[0];
     node.id = fmt::format("i-{:017x}", i);
     node.healthy = i % 4 != 0;
-    facts.swarm->problems.push_back(node_down_text("i-gone" + std::to_string(i), false));
+    facts.swarm->problems.push_back(
+        {fmt::format("The node i-gone{} is down.", i), SwarmProblem::kNodeDown, fmt::format("i-gone{}", i)});
     facts.repairs->failed.push_back({node.id, "worker", RepairHold::kOutage});
     if (i % 2 == 1) {
       facts.machines.push_back({node.id, "10.0.0.1", {{"containers", "joining"}}, {}, true, 600});

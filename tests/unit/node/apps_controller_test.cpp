@@ -602,9 +602,10 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
   fake_.docker["/nodes"][0]["ManagerStatus"]["Reachability"] = "unreachable";
   fake_.docker["/nodes"][1]["Status"]["State"] = "down";
   EXPECT_EQ(writes_after(seconds(1)), 3);
-  // Released commands and agents share these sentences.
+  // The command line of 0.4.0 knows a node that is down only by these sentences.
   EXPECT_THAT(from_text<AppsReport>(fake_.bucket.at(kAppsReport.key))->problems,
-              ElementsAre("The manager i-a is down.", "The node i-b is down."));
+              ElementsAre(testing::FieldsAre("The manager i-a is down.", SwarmProblem::kNodeDown, "i-a"),
+                          testing::FieldsAre("The node i-b is down.", SwarmProblem::kNodeDown, "i-b")));
 }
 
 TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
@@ -794,7 +795,7 @@ class AppsDamage : public AppsController {
     EXPECT_EQ(report.applications[0].version, "v1");
     EXPECT_THAT(report.applications[0].state, testing::AnyOf(AppState::kRunning, AppState::kRolledBack));
     if (must_be_named) {
-      EXPECT_THAT(report.problems, testing::Contains(HasSubstr(key)));
+      EXPECT_THAT(report.problems, testing::Contains(testing::Field(&SwarmProblem::message, HasSubstr(key))));
     }
     fake_.bucket = good_;
     fake_.denied.clear();

@@ -143,6 +143,7 @@ TEST(AppsTasks, AServiceRunsWhenItsTasksHaveForAWhile) {
   EXPECT_EQ(view.name, "web");
   EXPECT_EQ(view.image, "nginx:1.27");
   EXPECT_THAT(view.ports, ElementsAre("8080 -> 80/tcp"));
+  EXPECT_THAT(view.published, ElementsAre(testing::Pair("tcp", ElementsAre(8080U))));
   EXPECT_EQ(view.running, 2U);
   EXPECT_EQ(seen(service(2), {task(1, "running"), task(2, "running", "running", 2)}).phase, ServicePhase::kStarting);
   EXPECT_EQ(seen(service(2), {task(1, "running")}).phase, ServicePhase::kStarting);
@@ -438,7 +439,7 @@ TEST(AppsReport, ReportsTheState) {
   AppReport report = report_of("shop", *view.desired, *view.record, {seen(service(2), {task(1, "running")})});
   EXPECT_EQ(report.state, AppState::kDegraded);
   EXPECT_TRUE(report.is_ended);
-  const AppsReport all{"2026-01-01T00:00:00Z", {report}, {"The manager i-1 is away."}};
+  const AppsReport all{"2026-01-01T00:00:00Z", {report}, {{"The manager i-1 is away."}}};
   const AppsReport read = *from_text<AppsReport>(to_text(all));
   EXPECT_EQ(to_text(read), to_text(all));
   EXPECT_EQ(read.applications.at(0).running(), 1U);

@@ -69,6 +69,10 @@ class FakeWorld final : public DurableStore, public DatabaseEffects, public Log 
   void write(LogLevel, std::string_view) override {}
 };
 
+auto is_one_problem(SwarmProblem::Kind kind, const std::string& words) {
+  return ElementsAre(testing::FieldsAre(HasSubstr(words), kind, testing::_));
+}
+
 class Databases : public testing::Test {
  protected:
   Task<void> passes(Duration length, Duration interval) {
@@ -117,7 +121,8 @@ TEST_F(Databases, BacksOffAndCountsAFailedRotationOnce) {
   world_.has_server = false;
   run_for(hours(1));
   EXPECT_EQ(world_.lookups, 16);  // 10, 20, 40, 80 and 160 seconds apart, then five minutes
-  EXPECT_THAT(keeper_.problems(), ElementsAre("Failed to create the database of shop: no server."));
+  EXPECT_THAT(keeper_.problems(),
+              is_one_problem(SwarmProblem::kFailure, "Failed to create the database of shop: no server."));
   EXPECT_EQ(sample({}).metrics.at("Failures"), 0);
   world_.has_server = true;
   run_for(seconds(310));
@@ -139,7 +144,7 @@ TEST_F(Databases, ReportsAnOldPasswordThatStaysInUse) {
   run_for(seconds(10));
   EXPECT_THAT(keeper_.problems(), IsEmpty());
   run_for(hours(3), hours(1));
-  EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("still uses the old password")));
+  EXPECT_THAT(keeper_.problems(), is_one_problem(SwarmProblem::kFailedRotation, "still uses the old password"));
   EXPECT_NE(world_.passwords.at("shop_a"), "");
 }
 
@@ -149,10 +154,10 @@ TEST_F(Databases, ADamagedOrLostBookChangesNoPassword) {
   world_.book.value().body = "{}";
   keeper_.expect_requests();
   run_for(seconds(5));
-  EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("databases.json is damaged")));
+  EXPECT_THAT(keeper_.problems(), is_one_problem(SwarmProblem::kFailure, "databases.json is damaged"));
   world_.book.reset();
   run_for(seconds(20));
-  EXPECT_THAT(keeper_.problems(), ElementsAre(HasSubstr("terrace apps secret remove")));
+  EXPECT_THAT(keeper_.problems(), is_one_problem(SwarmProblem::kNotice, "terrace apps secret remove"));
   EXPECT_EQ(world_.passwords, before);
 
   // The tasks keep their login after the secret was removed.

@@ -56,7 +56,7 @@ TEST(Fuzz, AppDocuments) {
   EXPECT_EQ(fuzz_document(from_text<AppRecord>, record), "");
   EXPECT_EQ(fuzz_document(from_text<AppVersion>, AppVersion{{{"compose.yaml", "a\n"}}, "ada", "now"}), "");
   EXPECT_EQ(fuzz_document(from_text<AppsReport>,
-                          AppsReport{"now", {report_of("shop", desired, record, {ServiceView{}})}, {"p"}}),
+                          AppsReport{"now", {report_of("shop", desired, record, {ServiceView{}})}, {{"p"}}}),
             "");
   EXPECT_EQ(fuzz_document(from_text<LogRequest>, LogRequest{"shop", "web", 100, ""}), "");
   EXPECT_EQ(fuzz_document(from_text<LogResponse>, LogResponse{{{"now", "web.1", "hello"}}, ""}), "");

@@ -89,6 +89,32 @@ TEST_F(Records, MembersOfALaterVersionSurviveAnUpdate) {
   EXPECT_EQ(Json::parse(store_.text(kRepairs.key)), expected);
 }
 
+TEST(AppsReports, TheSentencesOfVersion040GetTheirKinds) {
+  using enum SwarmProblem::Kind;
+  const std::vector<std::tuple<std::string, SwarmProblem::Kind, std::string>> problems = {
+      {"The node i-1 is down.", kNodeDown, "i-1"},
+      {"The manager i-2 is down.", kNodeDown, "i-2"},
+      {"Deploys wait, because a file is damaged.", kUnreadable, ""},
+      {"Failed to rotate the database password of shop: no.", kFailedRotation, "shop"},
+      {"Scaling the workers from 1 to 2: tasks wait.", kNotice, ""},
+      {"db is empty.", kVolumeLoss, ""},
+      {"Failed to create the database of shop: no.", kFailure, ""}};
+  Json old = Json::parse(R"({"time": "", "applications": [{"name": "shop", "state": "running", "services": [
+      {"name": "db", "volume_loss": "db is empty.", "ports": ["53 -> 5353/udp", "80/tcp"]}]}]})");
+  for (const auto& each : problems) old["problems"].push_back(std::get<0>(each));
+  const AppsReport report = from_text<AppsReport>(old.dump()).value();
+  ASSERT_EQ(report.problems.size(), problems.size());
+  for (size_t i = 0; i < problems.size(); ++i)
+    EXPECT_EQ(std::tie(report.problems[i].message, report.problems[i].kind, report.problems[i].subject), problems[i]);
+  EXPECT_THAT(report.applications[0].services[0].published, ElementsAre(testing::Pair("udp", ElementsAre(53U))));
+  EXPECT_EQ(Json::parse(to_text(report))["problems"], old["problems"]);
+}
+
+TEST(AppsReports, TheCodeOfAProblemDecides) {
+  const AppsReport report{"", {}, {{"The node i-1 has no room.", SwarmProblem::kFailure}}};
+  EXPECT_EQ(from_text<AppsReport>(to_text(report))->problems.at(0).kind, SwarmProblem::kFailure);
+}
+
 TEST_F(Records, AnUpdateClearsAKnownMember) {
   const Record<DesiredApp> record = kDesiredApp.of("shop");
   DesiredApp desired;

@@ -56,7 +56,8 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
   if (report.applications.empty() && report.requests.empty())
     context.print(
         "No applications yet. To deploy one, run \"terrace apps deploy FOLDER\". The folder apps/ has examples.\n");
-  std::vector<std::string> problems = report.problems;
+  std::vector<std::string> problems;
+  std::ranges::transform(report.problems, std::back_inserter(problems), &SwarmProblem::message);
   for (const AppReport& app : report.applications) {
     for (const ServiceView& service : app.services) {
       for (const auto& [code, warning] : service.warnings) {

@@ -73,10 +73,9 @@ Result<AppsReport> data_report(const Apps& apps, bool needs_backups) {
   AppsReport report = TRY(apps.report());
   TRY(apps.require_recent(report));
   if (!report.data) {
-    const auto is_blocking = [](const std::string& each) { return each.starts_with("Deploys wait"); };
-    const auto cause = std::ranges::find_if(report.problems, is_blocking);
+    const auto cause = std::ranges::find(report.problems, SwarmProblem::kUnreadable, &SwarmProblem::kind);
     return refuse("The swarm leader can't read its records",
-                  cause == report.problems.end() ? "To see why, run \"terrace status\"." : *cause);
+                  cause == report.problems.end() ? "To see why, run \"terrace status\"." : cause->message);
   }
   if (!needs_backups || report.data->has_backups) return report;
   // The leader of an idle cluster takes a minute to notice new settings, but reads them before any request.

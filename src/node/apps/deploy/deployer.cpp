@@ -57,14 +57,14 @@ void Deployer::add_to(AppsReport& report) const {
     app.has_lost_listing = has_lost_listing(app.name);
     if (app.has_lost_listing)
       report.problems.push_back(
-          fmt::format("{0} is left as it is, because {1} has been deleted. If {0} is still listed, run \"terrace up "
-                      "applications\". "
-                      "Otherwise deploy it from the cluster directory.",
-                      app.name, kListedApps.key));
+          {fmt::format("{0} is left as it is, because {1} has been deleted. If {0} is still listed, run \"terrace up "
+                       "applications\". "
+                       "Otherwise deploy it from the cluster directory.",
+                       app.name, kListedApps.key)});
     if (has_lost_record(app.name))
-      report.problems.push_back(fmt::format(
+      report.problems.push_back({fmt::format(
           "{0} is left as it is, because {1} has no record of it. Restore that object, or deploy {0} again.", app.name,
-          kAppRecords.key));
+          kAppRecords.key)});
   }
 }
 

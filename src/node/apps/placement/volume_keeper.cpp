@@ -145,8 +145,9 @@ void VolumeKeeper::add_to(AppsReport& report) const {
     explain_volumes(app, view(), ledger(),
                     obstacles_.contains(app.name) ? obstacles_.at(app.name) : std::vector<Obstacle>());
     for (const ServiceView& service : app.services) {
-      if (!service.volume_loss.empty() && std::ranges::count(report.problems, service.volume_loss) == 0)
-        report.problems.push_back(service.volume_loss);
+      if (!service.volume_loss.empty() &&
+          std::ranges::count(report.problems, service.volume_loss, &SwarmProblem::message) == 0)
+        report.problems.push_back({service.volume_loss, SwarmProblem::kVolumeLoss});
     }
   }
 }

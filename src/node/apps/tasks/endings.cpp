@@ -30,7 +30,7 @@ Ending ending_with_zero(const Service& service, const SwarmTask& task) {
 // Docker keeps five tasks of a slot. If all are failures, nothing shows that a drain has taken a retry.
 bool has_retries_left(const Service& service, const Slot& slot) {
   const auto is_failure = [](const SwarmTask* task) {
-    return task->state == TaskState::kFailed && task->error != kEndedWithNode && !has_not_run(*task);
+    return task->state == TaskState::kFailed && !task->is_ended_by_reboot && !has_not_run(*task);
   };
   const auto failures = std::ranges::count_if(slot.all, is_failure);
   return std::cmp_less(failures, slot.all.size()) && std::cmp_less_equal(failures, service.task.max_attempts);
@@ -47,7 +47,7 @@ Ending ending_of(const Service& service, const Slot& slot) {
   const bool is_given_up = service.task.restart == RestartCondition::kNone || service.task.max_attempts > 0;
   if (!is_given_up || !is_supervised(service) || !service.is_replicated())
     return has_failed ? Ending::kFailed : Ending::kNone;
-  if (!has_failed || has_not_run(task) || task.error == kEndedWithNode) return Ending::kStopped;
+  if (!has_failed || has_not_run(task) || task.is_ended_by_reboot) return Ending::kStopped;
   const bool starts_again = service.task.restart == RestartCondition::kNone
                                 ? task.ender == Ender::kDocker || task.ender == Ender::kUnsure
                                 : has_retries_left(service, slot);

@@ -51,7 +51,8 @@ void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration no
     if (error.starts_with("No such image") && !registry_errors[service].empty())
       task.error = with_registry_error(error, registry_errors[service]);
     // Docker removes a task's container on its way down, and misses it afterwards. Its node has nothing to report.
-    if (task.state == TaskState::kFailed && error.starts_with("No such container")) task.error = kEndedWithNode;
+    task.is_ended_by_reboot = task.state == TaskState::kFailed && error.starts_with("No such container");
+    if (task.is_ended_by_reboot) task.error = kEndedWithNode;
     const auto report = reports.find(instances[task.node_id]);
     if (report == reports.end()) continue;
     add_what_its_node_sees(task, report->second);
@@ -62,6 +63,7 @@ void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration no
       if (std::chrono::abs(age) < kCauseTimeout) docker.awaiting_causes.insert(task.id);
     } else if (!exit->second.empty()) {
       task.error = exit->second;
+      task.is_ended_by_reboot = exit->second == kEndedWithNode;
     }
   }
 }

@@ -8,7 +8,8 @@ namespace terrace::node {
 
 // The beginning of Docker's error for a container that it has created, and could not start.
 inline constexpr const char* kStartError = "starting container failed";
-// What a node reports of a container for which has_ended_with_node() holds.
+// What a node reports of a container for which has_ended_with_node() holds. It is the code for that in a
+// WorkerReport, also in those of 0.4.0.
 inline constexpr const char* kEndedWithNode = "its node has restarted";
 
 // Returns whether an inspected container was still running when its node went down. `booted` is from boot_time().

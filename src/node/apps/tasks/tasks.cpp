@@ -70,9 +70,8 @@ struct TaskIndex {
 // Returns whether a task's end counts towards a crash loop. A node's trouble says nothing about the program: a power
 // cut never counts, and a failed start, as on a full disk, only while the replica does not run.
 bool has_ended_by_itself(const SwarmTask& task, const Slot& slot) {
-  const std::string& error = task.error;
   if (has_not_run(task)) return !slot.task->is_running();
-  return task.has_exited() && error != kEndedWithNode;
+  return task.has_exited() && !task.is_ended_by_reboot;
 }
 
 // The tasks of one service, the newest first.
@@ -314,7 +313,9 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
   view.image = image.substr(0, at);
   view.digest = image.substr(std::min(at + 1, image.size()));
   for (const ServicePort& port : service.ports) {
-    if (!is_lock(service, port)) view.ports.push_back(ports_text(port));
+    if (is_lock(service, port)) continue;
+    view.ports.push_back(ports_text(port));
+    if (port.published != 0) view.published[port.protocol].insert(port.published);
   }
   const std::string redirects =
       labels.contains(compose::kHttpsLabel) ? label_text(labels, compose::kRedirectLabel) : "";
