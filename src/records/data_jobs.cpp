@@ -63,7 +63,7 @@ void describe(Fields& fields, DataRequest& request) {
 
 void describe(Fields& fields, DataStep& step) {
   fields.required("kind", AsWord<DataStep::Kind>{step.kind, kDataSteps, DataStep::kOther});
-  fields.optional("instance", step.instance);
+  fields.optional("instance", step.place.name);
   fields.optional("volumes", step.volumes);
   fields.optional("snapshot", step.snapshot);
   fields.optional("service", step.service);
@@ -87,7 +87,7 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("replaced", job.has_replaced);
   if (fields.is_reading() || job.backup != AppBackup()) fields.always("backup", job.backup);
   fields.optional("recorded", job.is_recorded);
-  fields.optional("from", job.from);
+  fields.optional("from", job.from.name);
   fields.optional("snapshot", job.snapshot);
   fields.optional("copied_since", job.copied_since);
   fields.optional("previous_snapshot", job.previous_snapshot);

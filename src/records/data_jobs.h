@@ -12,6 +12,7 @@
 #include "records/backups.h"
 #include "records/data_report.h"
 #include "records/history.h"
+#include "records/volumes.h"
 
 namespace terrace::inline records {
 
@@ -68,15 +69,15 @@ struct DataStep {
     kHold,        // keeps deploys and runs from beginning, and waits for the present ones
     kStop,        // waits until DataJob::stopped have no tasks
     kRecord,      // stores the backup's own objects
-    kSwitch,      // tells the ledger that the volumes are on `instance`
-    kRelease,     // tells the ledger that the volumes on `instance` are erased or given up
+    kSwitch,      // tells the ledger that the volumes are in `place`
+    kRelease,     // tells the ledger that the volumes in `place` are erased or given up
     kStart,       // waits for the services after a move
     kRedeploy,    // deploys with migrations
     kRemove,      // undoes kCreate
     kExpire,      // deletes the objects of doomed backups
     kOpenTrial,   // creates the scratch database of a trial restore, and its login
     kCloseTrial,  // drops both
-    // Each of these is a run on `instance`.
+    // Each of these is a run on the node that has `place`.
     kPull,
     kClaim,    // fails if the volumes have files
     kConnect,  // fails if the database can't take the fetched dump
@@ -99,7 +100,7 @@ struct DataStep {
     kOther,  // written by a later version
   };
   Kind kind = kOther;
-  std::string instance = {};
+  Place place = {};
   std::set<std::string> volumes = {};
   std::string snapshot = {};              // that it fetches
   std::string service = {};               // whose image it pulls
@@ -127,7 +128,7 @@ struct DataJob {
   bool has_replaced = false;               // a restore has changed the application's data
   AppBackup backup = {};                   // that it takes
   bool is_recorded = false;                // that backup exists
-  std::string from = {};                   // a move: the instance that the services last ran on
+  Place from = {};                         // a move: where the services last had their volumes
   std::string snapshot = {};               // a move: its latest copy
   uint64_t copied_since = 0;               // a move: when its first copy began, by that node's clock
   std::string previous_snapshot = {};      // a move: the copy before the latest, which the receiving node has

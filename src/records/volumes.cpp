@@ -14,7 +14,7 @@ NodeVolumes VolumeLedger::guarded() const {
   }
   // Any worker can forge the report that a volume is missing.
   for (const VolumeCopy& copy : copies) {
-    if (copy.is_found || copy.is_missing) volumes[copy.instance].insert(copy.name);
+    if (copy.is_found || copy.is_missing) volumes[copy.place.name].insert(copy.name);
   }
   return volumes;
 }
@@ -27,7 +27,7 @@ void describe_copy_state(Fields& fields, CopyState& state) {
 void describe(Fields& fields, VolumeCopy& copy) {
   fields.required("app", copy.app);
   fields.required("name", copy.name);
-  fields.required("instance", copy.instance);
+  fields.required("instance", copy.place.name);
   describe_copy_state(fields, copy.state);
   fields.always("id", copy.id);
   fields.always("number", copy.number);

@@ -1,10 +1,12 @@
 // The ledger that lists the copies of the applications' volumes. Times are seconds since 1970.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "records/document.h"
@@ -20,11 +22,21 @@ enum class CopyState : uint8_t {
   kLost,
 };
 
-// A local volume or a writable bind mount on one node.
+// Where data is kept: the disk of one instance. Only node::reach_of() says which node can get at it.
+struct Place {
+  Place() = default;  // nowhere
+  explicit Place(std::string instance) : name(std::move(instance)) {}
+  auto operator<=>(const Place&) const = default;
+
+  std::string name;  // the instance's ID, as in records, messages and -node=
+};
+using PlacedVolumes = std::map<Place, std::set<std::string>>;
+
+// A local volume or a writable bind mount in one place.
 struct VolumeCopy {
   std::string app;  // may be empty if `is_found`
   std::string name;
-  std::string instance;
+  Place place;
   CopyState state = CopyState::kUnused;
   std::string id = {};        // stays through moves and restores
   uint64_t number = 1;        // only further replicas use the copies after the first

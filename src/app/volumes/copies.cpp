@@ -18,31 +18,30 @@ std::vector<const VolumeCopy*> copies_of(const VolumeLedger& ledger, const std::
   return found;
 }
 
-std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& ledger) {
-  std::vector<std::string> places;
+std::vector<Place> places_of(const VolumeUser& user, const VolumeLedger& ledger) {
+  std::vector<Place> places;
   for (const VolumeCopy* copy : copies_of(ledger, user.app, *user.volumes.rbegin())) {
     const auto is_there = [&](const std::string& volume) {
-      const VolumeCopy* other = own_copy(ledger, user.app, volume, copy->instance);
+      const VolumeCopy* other = own_copy(ledger, user.app, volume, copy->place);
       return other != nullptr && other->services.contains(user.name);
     };
-    if (std::ranges::all_of(user.volumes, is_there)) places.push_back(copy->instance);
+    if (std::ranges::all_of(user.volumes, is_there)) places.push_back(copy->place);
   }
-  std::ranges::stable_partition(places,
-                                [&](const std::string& each) { return has_first_copies(user, ledger, {each}); });
+  std::ranges::stable_partition(places, [&](const Place& each) { return has_first_copies(user, ledger, {each}); });
   return places;
 }
 
-std::optional<std::string> first_place(const VolumeUser& user, const VolumeLedger& ledger) {
-  const std::vector<std::string> places = places_of(user, ledger);
+std::optional<Place> first_place(const VolumeUser& user, const VolumeLedger& ledger) {
+  const std::vector<Place> places = places_of(user, ledger);
   if (places.empty() || !has_first_copies(user, ledger, {places.front()})) return std::nullopt;
   return places.front();
 }
 
-bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<std::string>& places) {
+bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<Place>& places) {
   return std::ranges::all_of(user.volumes | std::views::filter(is_named_volume), [&](const std::string& volume) {
     // Each service of a split volume has a first copy of its own.
     for (const VolumeCopy* copy : copies_of(ledger, user.app, volume)) {
-      if (copy->services.contains(user.name)) return std::ranges::count(places, copy->instance) > 0;
+      if (copy->services.contains(user.name)) return std::ranges::count(places, copy->place) > 0;
     }
     return false;
   });
@@ -85,27 +84,25 @@ std::vector<BackedUpCopy> copies_in(const AppBackup& backup, const std::string& 
 
 VolumeCopy& put_copy(VolumeLedger& ledger, VolumeCopy copy) {
   std::erase_if(ledger.copies, [&](const VolumeCopy& each) {
-    return each.name == copy.name && each.instance == copy.instance &&
-           (each.app == copy.app || !each.belongs_to(each.app));
+    return each.name == copy.name && each.place == copy.place && (each.app == copy.app || !each.belongs_to(each.app));
   });
   return ledger.copies.emplace_back(std::move(copy));
 }
 
-VolumeCopy& adopt_copy(VolumeLedger& ledger, const std::string& app, const std::string& name,
-                       const std::string& instance) {
-  if (VolumeCopy* known = own_copy(ledger, app, name, instance)) return *known;
+VolumeCopy& adopt_copy(VolumeLedger& ledger, const std::string& app, const std::string& name, const Place& place) {
+  if (VolumeCopy* known = own_copy(ledger, app, name, place)) return *known;
   const std::vector<const VolumeCopy*> others = copies_of(ledger, app, name);
   const uint64_t number = others.empty() ? 1 : others.back()->number + 1;
-  std::string id = copy_id(name, instance);
+  std::string id = copy_id(name, place.name);
   // An earlier copy may have taken that ID along to another node.
   while (std::ranges::count(others, id, &VolumeCopy::id) > 0) id = short_hash(id);
-  return put_copy(ledger, {app, name, instance, CopyState::kUnused, id, number});
+  return put_copy(ledger, {app, name, place, CopyState::kUnused, id, number});
 }
 
 void make_obsolete(VolumeCopy& copy, int64_t now) {
   copy = {.app = copy.app,
           .name = copy.name,
-          .instance = copy.instance,
+          .place = copy.place,
           .state = CopyState::kObsolete,
           .id = copy.id,
           .is_empty = copy.is_empty,

@@ -17,28 +17,28 @@ namespace terrace::inline app {
 // Returns the application's copies of a volume in the order of their numbers, also the lost ones.
 std::vector<const VolumeCopy*> copies_of(const VolumeLedger& ledger, const std::string& app, const std::string& name);
 
-// Returns the application's copy on an instance, or null.
-auto* own_copy(auto& ledger, const std::string& app, const std::string& name, const std::string& instance) {
+// Returns the application's copy in a place, or null.
+auto* own_copy(auto& ledger, const std::string& app, const std::string& name, const Place& place) {
   const auto found = std::ranges::find_if(ledger.copies, [&](const VolumeCopy& copy) {
-    return copy.name == name && copy.instance == instance && copy.belongs_to(app);
+    return copy.name == name && copy.place == place && copy.belongs_to(app);
   });
   return found == ledger.copies.end() ? nullptr : &*found;
 }
 
-// Returns any entry for a volume on an instance, or null. There are several only if applications share the volume.
-auto* copy_on(auto& ledger, const std::string& name, const std::string& instance) {
+// Returns any entry for a volume in a place, or null. There are several only if applications share the volume.
+auto* copy_on(auto& ledger, const std::string& name, const Place& place) {
   const auto found = std::ranges::find_if(
-      ledger.copies, [&](const VolumeCopy& copy) { return copy.name == name && copy.instance == instance; });
+      ledger.copies, [&](const VolumeCopy& copy) { return copy.name == name && copy.place == place; });
   return found == ledger.copies.end() ? nullptr : &*found;
 }
 
-// Returns the instances on which all volumes of a user are placed for it. The first place comes first.
-std::vector<std::string> places_of(const VolumeUser& user, const VolumeLedger& ledger);
+// Returns the places that have all volumes of a user for it. The first place comes first.
+std::vector<Place> places_of(const VolumeUser& user, const VolumeLedger& ledger);
 // Returns the place that a user shares with its group, and that its runs get. It has the user's first copy of each
 // named volume. There is none while those copies are apart.
-std::optional<std::string> first_place(const VolumeUser& user, const VolumeLedger& ledger);
+std::optional<Place> first_place(const VolumeUser& user, const VolumeLedger& ledger);
 // Returns whether each of those copies is in one of `places`.
-bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<std::string>& places);
+bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<Place>& places);
 
 std::set<std::string> services_of(const VolumeCopy& copy);
 // Returns whether no copy of a volume has all of its services. Only older agents have placed services so.
@@ -56,11 +56,10 @@ struct BackedUpCopy : SavedCopy {
 // Returns the copies of a volume in a backup, in the order of their numbers.
 std::vector<BackedUpCopy> copies_in(const AppBackup& backup, const std::string& name);
 
-// Adds a copy. It replaces the entries for that volume on its instance, except those of other applications.
+// Adds a copy. It replaces the entries for that volume in its place, except those of other applications.
 VolumeCopy& put_copy(VolumeLedger& ledger, VolumeCopy copy);
-// Returns the application's copy on an instance, and adds it if the ledger lacks it.
-VolumeCopy& adopt_copy(VolumeLedger& ledger, const std::string& app, const std::string& name,
-                       const std::string& instance);
+// Returns the application's copy in a place, and adds it if the ledger lacks it.
+VolumeCopy& adopt_copy(VolumeLedger& ledger, const std::string& app, const std::string& name, const Place& place);
 void make_obsolete(VolumeCopy& copy, int64_t now);
 // Takes a copy from its application, and lets its services ask for another node. The caller removes or marks it.
 void unplace(VolumeLedger& ledger, const VolumeCopy& copy);

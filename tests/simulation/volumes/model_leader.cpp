@@ -51,8 +51,8 @@ void ModelLeader::store(VolumeLedger next) {
     };
     if (std::ranges::any_of(swarm_.terminated, is_named)) judge_.excuse(copy.name);
     if (copy.number > 1 && copy.loss.find("an earlier copy") != std::string::npos &&
-        swarm_.disks.contains(copy.instance))
-      judge_.replace_further_copy(copy.name, swarm_.disks.at(copy.instance)[copy.name]);
+        swarm_.disks.contains(copy.place.name))
+      judge_.replace_further_copy(copy.name, swarm_.disks.at(copy.place.name)[copy.name]);
   }
 }
 
@@ -226,7 +226,7 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
   const std::string id = std::to_string(snapshots.size());
   const bool fails = scenario_.draw() < failure_rate;
   for (const std::string& volume : step.volumes) {
-    Mark& mark = swarm_.disks.at(step.instance)[volume];
+    Mark& mark = swarm_.disks.at(step.place.name)[volume];
     if (fails && step.kind == DataStep::kCopyIn) mark = {-1, -1};  // half of the files
     if (fails) continue;
     if (step.kind == DataStep::kClaim && mark.line != 0) return Failure{"the node has another volume " + volume};

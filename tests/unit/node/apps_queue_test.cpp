@@ -157,7 +157,7 @@ TEST(AppsQueue, EachStepOnANodeNamesItWhileItTakesNoTasks) {
     world.send("backup");
     world.book.jobs.push_back({.id = "backup",
                                .request = world.jobs["backup"],
-                               .steps = {{static_cast<DataStep::Kind>(kind), "i-1"}},
+                               .steps = {{static_cast<DataStep::Kind>(kind), Place("i-1")}},
                                .is_cancelling = kind % 2 == 0});
     const auto obstacle = [&] {
       return from_text<PendingRequest>(to_text(world.queue().requests.at(0))).value().obstacle;

@@ -44,7 +44,7 @@ struct DataWorld {
     const Json mode{{"Replicated", {{"Replicas", 1}}}};
     docker.services = {parse_service(
         {{"ID", "db"}, {"Spec", {{"Name", "shop_db"}, {"Labels", labels}, {"Mode", mode}, {"TaskTemplate", task}}}})};
-    ledger.copies = {{"shop", "shop_data", "i-a", CopyState::kInUse, "id", 1, "", {{"db", 1}}}};
+    ledger.copies = {{"shop", "shop_data", Place("i-a"), CopyState::kInUse, "id", 1, "", {{"db", 1}}}};
     records["shop"].phase = AppPhase::kRunning;
     stacks.backups = {"bucket", "us-west-2", "@daily", 3, 60, ""};
     stacks.applications["shop"].database = true;
@@ -52,19 +52,19 @@ struct DataWorld {
 
   DataView view() const { return {{now, docker, records, reports, gone, &backups}, ledger, stacks}; }
   const VolumeCopy& copy() const { return *copies_of(ledger, "shop", "shop_data").at(0); }
-  const std::string& home() const { return copy().instance; }
+  const std::string& home() const { return copy().place.name; }
 
   // Does what the step's run or the leader would.
   StepResult take(const DataJob& job) {
     const DataStep& step = job.step();
     const std::string snapshot = std::to_string(snapshots.size());
-    if (step.kind == kSave || step.kind == kCopyOut) snapshots[snapshot] = volume[step.instance];
+    if (step.kind == kSave || step.kind == kCopyOut) snapshots[snapshot] = volume[step.place.name];
     if (step.kind == kSaveDump) snapshots[snapshot] = database;
-    if (step.kind == kCopyIn) volume[step.instance] = snapshots.at(job.snapshot);
-    if (step.kind == kSwap) volume[step.instance] = snapshots.at(step.snapshot);
+    if (step.kind == kCopyIn) volume[step.place.name] = snapshots.at(job.snapshot);
+    if (step.kind == kSwap) volume[step.place.name] = snapshots.at(step.snapshot);
     if (step.kind == kLoad) database = snapshots.at(job.request.source.value().database.value().snapshot);
     if (step.kind == kOpenTrial || step.kind == kCloseTrial) has_scratch = step.kind == kOpenTrial;
-    if (step.kind == kErase) volume.erase(step.instance);
+    if (step.kind == kErase) volume.erase(step.place.name);
     if (step.kind == kSwitch || step.kind == kRelease) ledger = ledger_after_step(view(), job);
     if (step.kind == kRecord) backups["shop"].push_back(job.backup);
     if (step.kind == kExpire)
@@ -196,7 +196,7 @@ enum class Fault : uint8_t { kError, kNoImage, kNoStart, kNoNode, kKilled };
 // A job on an application that runs on two nodes, second by second. Only a fault takes time.
 struct Outage {
   explicit Outage(DataJobKind kind) {
-    world.ledger.copies.push_back({"shop", "shop_files", "i-b", CopyState::kUnused, "files"});
+    world.ledger.copies.push_back({"shop", "shop_files", Place("i-b"), CopyState::kUnused, "files"});
     world.docker.tasks.push_back({.service_id = "db", .state = TaskState::kRunning});
     DataRequest request{kind, "shop"};
     const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
@@ -216,7 +216,7 @@ struct Outage {
   records::Run run_with(Fault fault, int64_t seconds) {
     records::Run run = run_of(job());
     run.started = job().since;
-    run.instance = job().step().instance;
+    run.instance = job().step().place.name;
     if (fault == Fault::kNoNode || (fault == Fault::kNoStart && seconds < 600)) return run;
     run.state = RunState::kFailed;
     run.why = fault == Fault::kNoImage ? "No such image: any" : "it broke";
@@ -300,9 +300,9 @@ std::set<std::string> needs_of(const DataJob& job) {
                       : step.kind == kPull                         ? "its service"
                                                                    : "restic";
   if (step.kind == kDump || pulls_dump_image(step)) image = "pg_dump";
-  std::set<std::string> needs = {step.instance, fmt::format("the image of {} on {}", image, step.instance)};
-  if (rules_of(step).needs == StepRules::kDatabase) needs.insert("the database from " + step.instance);
-  if (rules_of(step).needs_repository()) needs.insert("the bucket from " + step.instance);
+  std::set<std::string> needs = {step.place.name, fmt::format("the image of {} on {}", image, step.place.name)};
+  if (rules_of(step).needs == StepRules::kDatabase) needs.insert("the database from " + step.place.name);
+  if (rules_of(step).needs_repository()) needs.insert("the bucket from " + step.place.name);
   if (!step.snapshot.empty()) needs.insert("the snapshot " + step.snapshot);
   return needs;
 }
@@ -355,7 +355,7 @@ TEST(DataJobs, TheLookupsOfARestoreTouchNoVolume) {
     const DataJob job{.id = "1", .request = {DataJobKind::kRestore, "shop"}, .steps = {std::move(step)}};
     return data_run_spec(world.view(), world.book, job, {"image"}).value().at("TaskTemplate").at("ContainerSpec");
   };
-  const Json open = container({kCheck, "i-a", {}, "abc"}), pull = container({kPull, "i-a"});
+  const Json open = container({kCheck, Place("i-a"), {}, "abc"}), pull = container({kPull, Place("i-a")});
   EXPECT_EQ(open.at("Command"), Json({"restic", "cat", "--no-lock", "--", "tree", "abc"}));
   EXPECT_EQ(open.at("Mounts"), Json::array());
   EXPECT_EQ(pull.at("Image"), "image");
@@ -681,11 +681,12 @@ TEST(DataJobs, ALostPartComesFromTheNewestBackupUnlessARestoreHasReplacedIt) {
 TEST(DataJobs, AllNodesOfABackupSaveTogetherOrItNamesTheLateOne) {
   for (const bool is_in_time : {true, false}) {
     DataWorld world(1);
-    world.ledger.copies.push_back({"shop", "shop_files", "i-b", CopyState::kInUse, "files", 1, "", {{"web", 1}}});
+    world.ledger.copies.push_back(
+        {"shop", "shop_files", Place("i-b"), CopyState::kInUse, "files", 1, "", {{"web", 1}}});
     world.run_until(kSave, {{"1", {DataJobKind::kBackup, "shop", world.now}}});
     DataJob& job = world.book.jobs.back();
     std::vector<std::string> running;
-    for (const DataJob& each : at_running_steps(job)) running.push_back(each.step().instance);
+    for (const DataJob& each : at_running_steps(job)) running.push_back(each.step().place.name);
     EXPECT_THAT(running, ElementsAre("i-a", "i-b"));
     EXPECT_GT(job.moment, world.now);
     finish_step(world.view(), world.book, job, {.snapshot = "a", .is_in_time = true});
@@ -721,7 +722,7 @@ DataWorld after_failed_restore(DataStep::Kind kind, StepEffect effect, bool is_g
   DataJob& job = world.book.jobs.back();
   const std::vector<SwarmNode> nodes = world.docker.nodes;
   if (is_gone)
-    std::erase_if(world.docker.nodes, [&](const auto& node) { return node.instance == job.step().instance; });
+    std::erase_if(world.docker.nodes, [&](const auto& node) { return node.instance == job.step().place.name; });
   while (job.is_active() && job.step().kind == kind) fail_step(world.view(), world.book, job, "it broke", effect);
   world.docker.nodes = nodes;
   while (job.is_active()) finish_step(world.view(), world.book, job, {});
@@ -780,7 +781,7 @@ TEST(DataJobs, OnlyTheFirstAttemptOfACopyTrustsTheOneBefore) {
   DataWorld world(1);
   DataJob job{.id = "1",
               .request = {DataJobKind::kMove, "shop"},
-              .steps = {{kCopyIn, "i-b", {"shop_data"}}},
+              .steps = {{kCopyIn, Place("i-b"), {"shop_data"}}},
               .previous_snapshot = "abc"};
   for (const char* expected : {"PREVIOUS=abc", "PREVIOUS="}) {
     const Json spec = data_run_spec(world.view(), world.book, job, {"restic"}).value();
@@ -893,7 +894,7 @@ TEST(DataJobs, ALostVolumeIsNotBackedUpButRestoredOnAnotherNode) {
   const DataSteps steps =
       plan_restore(world.view(), {.kind = DataJobKind::kRestore, .app = "shop", .source = source}).value();
   EXPECT_EQ(std::ranges::count(steps, kSave, &DataStep::kind), 0);
-  EXPECT_EQ(std::ranges::find(steps, kSwitch, &DataStep::kind)->instance, "i-b");
+  EXPECT_EQ(std::ranges::find(steps, kSwitch, &DataStep::kind)->place.name, "i-b");
 }
 
 TEST(DataJobs, BackupsOfNewDataPushOutNoneOfTheOld) {
@@ -928,7 +929,7 @@ TEST(DataJobs, OnlyAGlobalServiceTiesAVolume) {
     other.id = other.name = "chown";
     other.mode = mode;
     world.docker.services.push_back(other);
-    EXPECT_EQ(world.view().movable_volumes("shop", "i-a").empty(), mode == ServiceMode::kGlobal);
+    EXPECT_EQ(world.view().movable_volumes("shop", Place("i-a")).empty(), mode == ServiceMode::kGlobal);
   }
 }
 
@@ -1009,7 +1010,7 @@ TEST(DataJobs, TheRestoreOfALostVolumeWaitsForTheNewNode) {
 TEST(DataJobs, AMovedServiceHasStartedOnlyIfItKeepsRunning) {
   DataWorld world(1);
   DataJob job{"1", {DataJobKind::kMove, "shop", world.now}, false};
-  job.steps = {{kStart, "i-a", {"shop_data"}}};
+  job.steps = {{kStart, Place("i-a"), {"shop_data"}}};
   job.awaited = {"db"};
   job.since = world.now;
   ServiceView service;

@@ -162,7 +162,7 @@ TEST_F(Ledger, AnOldBackupReturnsToItsCopiesOrTheOperatorChooses) {
   const std::vector<RestoredCopy> copies = match_copies(backup, target).value();
   ASSERT_EQ(copies.size(), 2);
   for (const RestoredCopy& each : copies)
-    EXPECT_EQ(each.snapshot, "of " + std::ranges::find(ledger_.copies, each.id, &VolumeCopy::id)->instance);
+    EXPECT_EQ(each.snapshot, "of " + std::ranges::find(ledger_.copies, each.id, &VolumeCopy::id)->place.name);
   EXPECT_FALSE(match_copies(add_old_backup({"x", "y"}), target).ok());
   target.volumes.clear();
   EXPECT_FALSE(match_copies(backup, target).ok());
@@ -183,7 +183,7 @@ class FirstCopiesApart : public Ledger {
   FirstCopiesApart() {
     for (const auto& [volume, first] : std::map<std::string, std::string>{{"shop_v", "a"}, {"shop_w", "b"}}) {
       for (const std::string node : {"a", "b"}) {
-        VolumeCopy& copy = adopt_copy(ledger_, "shop", volume, node);
+        VolumeCopy& copy = adopt_copy(ledger_, "shop", volume, Place(node));
         copy.number = node == first ? 1 : 2;
         copy.services["web"] = 2;
       }
@@ -222,6 +222,18 @@ TEST_F(FirstCopiesApart, ARunWaitsForTheRestoreOfAFirstCopy) {
   ledger_.copies.at(0).state = CopyState::kLost;
   EXPECT_FALSE(run_constraints(docker_, ledger_, web_).ok());
   EXPECT_THAT(allowed_nodes(), ElementsAre("b")) << "the further replica goes on";
+}
+
+TEST_F(Ledger, APlaceIsOutOfReachForGoodOnlyOnceItsInstanceIsGone) {
+  static_assert(!std::is_convertible_v<Place, std::string> && !std::is_convertible_v<std::string, Place>);
+  docker_.nodes[1].state = SwarmNode::State::kDown;
+  gone_ = {"c"};
+  EXPECT_EQ(view().reach(Place("a")).kind, Reach::kOneNode);
+  EXPECT_EQ(view().reach(Place("b")).kind, Reach::kNoneForNow);
+  EXPECT_EQ(view().reach(Place("c")).kind, Reach::kNoneForGood) << "although Docker still lists its node";
+  EXPECT_EQ(view().reach(Place("d")).kind, Reach::kNoneForNow) << "it may have yet to join a new swarm";
+  add_node("b");
+  EXPECT_EQ(view().reach(Place("b")).node, &docker_.nodes.back()) << "it has joined again";
 }
 
 TEST_F(Ledger, ATaskWaitsForItsNodeUntilThatIsTerminated) {
@@ -270,7 +282,7 @@ TEST_F(Ledger, AGroupNeedsRoomForAllItsServices) {
   docker_.services.push_back({.id = "other", .task = {.reserved = {0, 2 * kGiB}}});
   docker_.tasks.push_back({.service_id = "other", .node_id = "a", .desired = TaskState::kRunning});
   reports_["b"].node = NodeLoad{{}, {{"docker", {kGiB, kGiB}}}};
-  EXPECT_THAT(deploy(group).value().copies, ElementsAre(testing::Field(&VolumeCopy::instance, "c")));
+  EXPECT_THAT(deploy(group).value().copies, ElementsAre(testing::Field(&VolumeCopy::place, Place("c"))));
   docker_.nodes[2].state = SwarmNode::State::kDown;
   EXPECT_TRUE(deploy(group).error().is_retryable);
   docker_.nodes.pop_back();
@@ -296,7 +308,7 @@ TEST_F(Ledger, AnExternalVolumeIsCreatedOnlyOnRequest) {
   reports_["b"].inventory = VolumeInventory{{"old", {"identity"}}};
   pass();
   EXPECT_THAT(place_rollout(view(), ledger_, request, {}).value().copies,
-              ElementsAre(testing::Field(&VolumeCopy::instance, "b")));
+              ElementsAre(testing::Field(&VolumeCopy::place, Place("b"))));
 }
 
 TEST_F(Ledger, ANewVolumeIsNoticedHoweverItsPathIsWritten) {
@@ -314,7 +326,7 @@ TEST_F(Ledger, AVolumeThatStopsBeingDisposableKeepsACopy) {
   add_old_service("db", {"b"}, "shop_v");
   docker_.services[0].task.mounts[0].holds_data = false;
   ledger_ = {};
-  const auto place = [&] { return deploy(R"({"db": {"volumes": ["v:/data"]}})").value().copies.at(0).instance; };
+  const auto place = [&] { return deploy(R"({"db": {"volumes": ["v:/data"]}})").value().copies.at(0).place.name; };
   EXPECT_EQ(place(), "b");
   reports_["c"].inventory = VolumeInventory{{"shop_v", {"identity"}}};
   EXPECT_EQ(place(), "c");

@@ -126,7 +126,7 @@ TEST_F(Records, AnUpdateClearsAKnownMember) {
 
 TEST_F(Records, ACachedRecordOutlivesItsDeletion) {
   CachedRecord<VolumeLedger> cached(store_, kVolumeLedger);
-  const VolumeLedger ledger{{{"shop", "shop_data", "i-1"}}};
+  const VolumeLedger ledger{{{"shop", "shop_data", Place("i-1")}}};
   ASSERT_TRUE(loop_.run(cached.load()).ok() && loop_.run(cached.update(ledger)).ok());
   store_.objects.clear();
   EXPECT_EQ(loop_.run(cached.update(ledger)).error().code, Error::kConflict);

@@ -21,10 +21,10 @@ bool handles_dump(const DataStep& step) {
 
 BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult& result) {
   const DataStep& step = job.step();
-  BackupPart part{result.snapshot, result.bytes, step.instance, step.volumes, result.pause};
+  BackupPart part{result.snapshot, result.bytes, step.place.name, step.volumes, result.pause};
   part.has_snapshots = result.has_snapshots;
   for (const std::string& volume : step.volumes) {
-    const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.instance);
+    const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.place);
     if (copy == nullptr) continue;
     // It may have got the number of a copy that was saved, and then lost.
     const std::vector<BackedUpCopy> saved = copies_in(job.backup, volume);
@@ -40,11 +40,11 @@ void warn_of_moment(DataJob& job, const StepResult& result) {
   const DataStep& step = job.step();
   if (result.lacks_snapshot)
     job.warnings.push_back(fmt::format("{} took no snapshot, so its tasks were paused for up to {} seconds.",
-                                       step.instance, result.pause));
+                                       step.place.name, result.pause));
   if (result.is_in_time) return;
   job.warnings.push_back(job.backup.warnings.emplace_back(
       fmt::format("{} did not pause together with the other nodes, so this backup has {} from another moment.",
-                  step.instance, fmt::join(step.volumes, ", "))));
+                  step.place.name, fmt::join(step.volumes, ", "))));
 }
 
 struct BackupJob : JobKind {
@@ -62,7 +62,7 @@ struct BackupJob : JobKind {
 
   DataSteps undo(const DataView&, const DataJob& job) const override {
     if (!job.is_cancelling || !handles_dump(job.step())) return {};
-    return {{DataStep::kDiscard, job.step().instance}};
+    return {{DataStep::kDiscard, job.step().place}};
   }
 
   std::string why_final(const DataJob& job) const override {

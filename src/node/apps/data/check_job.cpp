@@ -20,15 +20,15 @@ struct CheckJob : JobKind {
     if (view.backups == nullptr) return Failure{std::string("the backups can't be listed")};
     const AppBackup* tried = backup_to_try(own_backups(view, job.request.app, state));
     if (tried == nullptr) return DataSteps();
-    const std::string instance = TRY(any_node(view));
+    const Place place = TRY(any_node(view));
     job.request.source = *tried;
-    DataSteps steps = {{DataStep::kCheck, instance}};
+    DataSteps steps = {{DataStep::kCheck, place}};
     if (const std::optional<BackupPart>& dump = tried->database; dump && view.has_database(tried->app)) {
-      steps.insert(steps.end(), {{DataStep::kFetchDump, instance, {}, dump->snapshot},
+      steps.insert(steps.end(), {{DataStep::kFetchDump, place, {}, dump->snapshot},
                                  {DataStep::kOpenTrial},
-                                 {DataStep::kTrial, instance},
+                                 {DataStep::kTrial, place},
                                  {DataStep::kCloseTrial},
-                                 {DataStep::kDiscard, instance}});
+                                 {DataStep::kDiscard, place}});
     } else if (dump) {
       add_sentence(job.untried, job, "the application no longer has a database");
     }

@@ -111,7 +111,7 @@ void add_job(const DataView& view, DataBook& book, const std::string& id, const 
              bool is_automatic) {
   DataJob& job = book.jobs.emplace_back(DataJob{id, request, is_automatic});
   job.since = view.now;
-  job.from = request.instance;
+  job.from = Place(request.instance);
   job.steps = {{is_deletion(request) ? Kind::kHold : Kind::kPrepare}};
   if (is_late(view, book, id, request)) add_error(job, "the swarm had no leader for an hour after it was requested");
   if (request.kind == DataJobKind::kOther) add_error(job, kTooOldForJob);
@@ -130,7 +130,7 @@ void give_up(const DataView& view, DataBook& book, DataJob& job) {
   const Kind kind = job.step().kind;
   DataSteps cleanup = kind_of(job).undo(view, job);
   for (const DataStep& done : std::span(job.steps).first(job.next + 1)) {
-    const DataStep discard{Kind::kDiscard, done.instance, done.volumes};
+    const DataStep discard{Kind::kDiscard, done.place, done.volumes};
     if (rules_of(done).writes == StepRules::kFetched && std::ranges::count(cleanup, discard) == 0)
       cleanup.push_back(discard);
   }
@@ -152,11 +152,12 @@ bool awaits_node(const DataView& view, DataJob& job, const Error& error) {
 // The ledger has taken them over.
 void forget_obsolete_copies(const DataView& view, DataBook& book) {
   for (auto& each : book.obsolete) {
-    std::erase_if(each.second,
-                  [&](const std::string& volume) { return copy_on(view.ledger, volume, each.first) != nullptr; });
+    std::erase_if(each.second, [&](const std::string& volume) {
+      return copy_on(view.ledger, volume, Place(each.first)) != nullptr;
+    });
   }
   std::erase_if(book.obsolete,
-                [&](const auto& each) { return each.second.empty() || view.node_of(each.first) == nullptr; });
+                [&](const auto& each) { return each.second.empty() || view.reach(Place(each.first)).node == nullptr; });
 }
 
 void add_automatic_job(const DataView& view, DataBook& book, DataJobKind kind, const std::string& app) {
@@ -184,7 +185,7 @@ Status<> check_overwritten(const DataView& view, const DataJob& job) {
   const bool is_requested = is_deletion(job.request) && !job.is_automatic;
   if (is_requested || rules_of(step).writes != StepRules::kUnused) return {};
   for (const VolumeCopy& copy : view.ledger.copies) {
-    if (copy.instance == step.instance && step.volumes.contains(copy.name) && copy.is_live() &&
+    if (copy.place == step.place && step.volumes.contains(copy.name) && copy.is_live() &&
         !(copy.is_found && step.kind == Kind::kCopyIn))
       return Failure{"the node has another volume " + copy.name};
   }
@@ -342,15 +343,15 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (job.is_cancelling) return give_up(view, book, job);
   const StepRules& rules = rules_of(job.step());
   const bool is_lost = effect == StepEffect::kUnknown;
-  if (rules.if_failed == StepRules::kWarn && view.node_of(job.step().instance) != nullptr)
+  if (rules.if_failed == StepRules::kWarn && view.reach(job.step().place).node != nullptr)
     job.warnings.push_back(
         fmt::format("{} may keep the fetched files until the next restore, because the cleanup has "
                     "failed: {}.",
-                    job.step().instance, why));
+                    job.step().place.name, why));
   if (rules.if_failed == StepRules::kWarn || rules.if_failed == StepRules::kSkip) return go_on(view, book, job);
   const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !can_end_outage(job);
   if (is_worth_repeating || ((is_lost || rules.if_failed == StepRules::kFinish) && must_be_finished(job) &&
-                             view.node_of(job.step().instance) != nullptr)) {
+                             view.reach(job.step().place).node != nullptr)) {
     ++job.attempt;
     job.since = view.now;
     job.obstacle = why;
@@ -380,18 +381,16 @@ Run run_of(const DataJob& job) {
 }
 
 Result<bool> may_run(const DataView& view, const DataJob& job) {
-  const std::string& instance = job.step().instance;
+  const Reach reach = view.reach(job.step().place);
   const int64_t waited = view.now - job.since;
   TRY(check_overwritten(view, job));
-  if (view.is_ready(instance))
-    return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
+  if (reach.is_ready()) return are_tasks_stopped(view, job) && (job.attempt == 0 || waited >= kRepeatDelaySeconds);
   const StepRules::IfFailed rule = rules_of(job.step()).if_failed;
-  const bool ends_short_wait = (rule == StepRules::kWarn || can_end_outage(job)) &&
-                               (waited >= kShortNodeWaitSeconds || view.node_of(instance) == nullptr);
+  const bool ends_short_wait =
+      (rule == StepRules::kWarn || can_end_outage(job)) && (waited >= kShortNodeWaitSeconds || reach.node == nullptr);
   const bool is_urgent = (is_move(job) && job.holds) || ends_short_wait || rule == StepRules::kSkip;
-  if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && view.node_of(instance) != nullptr)))
-    return false;
-  return Failure{fmt::format("the node is {}", view.node_of(instance) == nullptr ? "gone" : "not ready")};
+  if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && reach.node != nullptr))) return false;
+  return Failure{fmt::format("the node is {}", reach.node == nullptr ? "gone" : "not ready")};
 }
 
 std::string progress_text(const DataJob& job) {

@@ -70,7 +70,7 @@ Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
   if (job == running.end()) co_return fail_with(Error::kRefused, "its job no longer needs it");
   const auto state = book_.value().apps.find(run.app);
   const std::string key = state == book_.value().apps.end() ? "" : state->second.key;
-  const std::string instance = job->step().instance;
+  const std::string instance = view().reach(job->step().place).instance;
   Result<RunAccess> access = co_await access_.access_for(*job, parts_.stacks.settings().backups, key);
   if (!access.ok()) co_return Failure{access.error()};
   access->image = image_for_node(access->image, instance, parts_.runs.book().runs);
@@ -145,7 +145,7 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying, JobRequests requests) {
       warnings_.check("a step of " + job.request.app, progress);
     } else if (!progress.ok()) {
       const Run* run = booked_run(job);
-      if (run != nullptr && (run->exit_code || (job.is_cancelling && view().is_ready(run->instance))))
+      if (run != nullptr && (run->exit_code || (job.is_cancelling && view().reach(Place(run->instance)).is_ready())))
         note_dead_run(book, *run);
       fail_step(view(), book, job, progress.error().message, effect_of(progress.error(), run));
     } else if (const std::optional<StepResult>& result = *progress) {

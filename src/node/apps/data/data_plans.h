@@ -30,21 +30,21 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
 // If no node fits all groups on the instance, it moves the first.
 Result<DataSteps> plan_move(const DataView& view, const DataRequest& request);
 // Fails if a deploy during the first copy has changed what must move, or where it may.
-Status<> check_move(const DataView& view, const std::string& app, const std::string& from, const std::string& to,
+Status<> check_move(const DataView& view, const std::string& app, const Place& from, const Place& to,
                     const std::set<std::string>& volumes);
 // The part of a move for which its services are stopped.
-DataSteps plan_handover(const std::string& from, const std::string& to, const std::set<std::string>& volumes);
+DataSteps plan_handover(const Place& from, const Place& to, const std::set<std::string>& volumes);
 Result<DataSteps> plan_deletion(const DataView& view, const DataRequest& request);
 // Erases the application's obsolete copies that are due. There may be none.
 DataSteps plan_cleanup(const DataView& view, const std::string& app);
 
-// For a step that needs no volume, returns a ready worker.
-Result<std::string> any_node(const DataView& view);
-Status<> require_ready(const DataView& view, const std::string& instance, const std::set<std::string>& volumes);
-// Returns a node for further copies of the volumes: one that has none.
-Result<std::string> node_for_copies(const DataView& view, const std::string& app, const std::set<std::string>& volumes,
-                                    NodeNeed need);
-// Returns the steps that leave empty volumes on the instance, or fail if it has somebody else's.
-DataSteps plan_claim(const DataView& view, const std::string& instance, const std::set<std::string>& volumes);
+// For a step that needs no volume, returns the place of a ready worker.
+Result<Place> any_node(const DataView& view);
+Status<> require_ready(const DataView& view, const Place& place, const std::set<std::string>& volumes);
+// Returns a place for further copies of the volumes: one that has none.
+Result<Place> node_for_copies(const DataView& view, const std::string& app, const std::set<std::string>& volumes,
+                              NodeNeed need);
+// Returns the steps that leave empty volumes in the place, or fail if it has somebody else's.
+DataSteps plan_claim(const DataView& view, const Place& place, const std::set<std::string>& volumes);
 
 }  // namespace terrace::node

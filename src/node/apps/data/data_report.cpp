@@ -15,26 +15,26 @@ namespace terrace::node {
 namespace {
 
 VolumeReport copy_report(const DataView& view, const VolumeCopy& copy) {
-  VolumeReport report{copy.name, copy.app, copy.instance, copy.is_lost()};
-  report.bytes = view.bytes_of(copy.name, copy.instance);
+  VolumeReport report{copy.name, copy.app, copy.place.name, copy.is_lost()};
+  report.bytes = view.bytes_of(copy.name, copy.place);
   report.state = copy.state;
   report.id = copy.id;
   report.number = copy.number;
   report.is_found = copy.is_found;
   report.is_tied = view.is_tied(copy);
   if (!copy.belongs_to(copy.app)) return report;
-  const VolumeUsers users = view.users_on(copy.app, copy.instance, {copy.name});
+  const VolumeUsers users = view.users_on(copy.app, copy.place, {copy.name});
   report.services = names_of(users);
   report.is_used = std::ranges::any_of(users, [](const VolumeUser& each) { return each.replicas > 0; });
   report.is_supported = is_named_volume(copy.name);
-  report.is_movable = view.stacks.backups && view.is_ready(copy.instance) &&
-                      view.movable_volumes(copy.app, copy.instance).contains(copy.name);
+  report.is_movable = view.stacks.backups && view.reach(copy.place).is_ready() &&
+                      view.movable_volumes(copy.app, copy.place).contains(copy.name);
   report.is_split = is_split(view.ledger, copy.app, copy.name);
   report.backed_up = view.backed_up(copy);
   return report;
 }
 
-DataJobReport job_report(const DataJob& job, const std::vector<DataJobReport>& earlier) {
+DataJobReport job_report(const DataView& view, const DataJob& job, const std::vector<DataJobReport>& earlier) {
   DataJobReport report{job.id, job.request.kind, job.request.app, job.state, "", job.error, "", "", {}};
   if (job.is_recorded) report.backup = job.backup.id;
   if (job.request.source) report.source = job.request.source->id;
@@ -50,8 +50,8 @@ DataJobReport job_report(const DataJob& job, const std::vector<DataJobReport>& e
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
   report.is_starting = job.has_replaced && job.step().kind == DataStep::kRedeploy;
-  report.instances = {job.request.instance, job.from};
-  for (size_t i = job.next; i < job.steps.size(); ++i) report.instances.insert(job.steps[i].instance);
+  report.instances = {job.request.instance, view.reach(job.from).instance};
+  for (size_t i = job.next; i < job.steps.size(); ++i) report.instances.insert(view.reach(job.steps[i].place).instance);
   report.instances.erase("");
   return report;
 }
@@ -103,8 +103,8 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
   NodeVolumes guarded = view.ledger.guarded();
   for (const VolumeCopy& copy : view.ledger.copies) {
     if (copy.is_leftover() && !copy.is_empty) data.leftovers.push_back(copy_report(view, copy));
-    if (!copy.is_lost() && !guarded[copy.instance].contains(copy.name) && !view.is_tied(copy))
-      data.obsolete[copy.instance].insert(copy.name);
+    if (!copy.is_lost() && !guarded[copy.place.name].contains(copy.name) && !view.is_tied(copy))
+      data.obsolete[copy.place.name].insert(copy.name);
   }
   for (const auto& [app, state] : book.apps) {
     std::ranges::move(backup_problems(view, app, state), std::back_inserter(data.problems));
@@ -123,7 +123,7 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
   };
   for (const DataJob& job : book.jobs) {
     if (job.is_active() || !job.is_automatic || !job.cancelled_by.empty())
-      data.jobs.push_back(job_report(job, data.jobs));
+      data.jobs.push_back(job_report(view, job, data.jobs));
     const auto app = std::ranges::find(report.applications, job.request.app, &AppReport::name);
     if (app == report.applications.end()) continue;
     if (job.is_active()) explain_stopped(*app, job, data.jobs.back());

@@ -17,6 +17,7 @@
 #include "node/apps/data/step_rules.h"
 #include "node/apps/data/writer_pause.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/volumes/holds.h"
 #include "node/runtime/image_sources.h"
 #include "records/node_condition.h"
 
@@ -137,7 +138,7 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
   if (opens_snapshot(step)) container["Command"] = {"restic", "cat", "--no-lock", "--", "tree", step.snapshot};
   access.environment.merge(script_variables(view, book, job));
   if (job.request.imported) access.environment.merge(import_variables(*job.request.imported));
-  access.environment["NODE"] = step.instance;
+  access.environment["NODE"] = step.place.name;
   if (book.apps.contains(job.request.app))
     access.environment["DEAD_RUNS"] = joined(book.apps.at(job.request.app).dead_runs, " ");
   for (const auto& [name, value] : access.environment) container["Env"].push_back(name + "=" + value);
@@ -202,7 +203,7 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
   const DataStep& step = job.step();
   const Run run = run_of(job);
   Json task{{"RestartPolicy", {{"Condition", "none"}}},
-            {"Placement", {{"Constraints", Json::array({"node.labels.instance == " + step.instance})}}}};
+            {"Placement", {{"Constraints", Json::array({constraint_for(step.place)})}}}};
   Json& container = task["ContainerSpec"];
   if (step.kind == DataStep::kPull) {
     const std::vector<const Service*> services = view.services_of(run.app);

@@ -39,12 +39,11 @@ std::vector<const Service*> DataView::users_of(const std::string& app, const std
   return found;
 }
 
-VolumeUsers DataView::users_on(const std::string& app, const std::string& instance,
-                               const std::set<std::string>& volumes) const {
+VolumeUsers DataView::users_on(const std::string& app, const Place& place, const std::set<std::string>& volumes) const {
   VolumeUsers found;
   for (VolumeUser& user : users_in(docker.services, app)) {
     const auto has_it = [&](const std::string& volume) {
-      const VolumeCopy* copy = own_copy(ledger, app, volume, instance);
+      const VolumeCopy* copy = own_copy(ledger, app, volume, place);
       return user.volumes.contains(volume) && copy != nullptr && copy->services.contains(user.name);
     };
     if (std::ranges::none_of(volumes, has_it)) continue;
@@ -65,11 +64,10 @@ bool DataView::has_running_job(const std::string& app) const {
   });
 }
 
-NodeVolumes DataView::saved_volumes(const std::string& app) const {
-  NodeVolumes found;
+PlacedVolumes DataView::saved_volumes(const std::string& app) const {
+  PlacedVolumes found;
   for (const VolumeCopy& copy : ledger.copies) {
-    if (copy.belongs_to(app) && copy.may_have_data() && is_named_volume(copy.name))
-      found[copy.instance].insert(copy.name);
+    if (copy.belongs_to(app) && copy.may_have_data() && is_named_volume(copy.name)) found[copy.place].insert(copy.name);
   }
   return found;
 }
@@ -95,16 +93,16 @@ bool DataView::is_tied(const VolumeCopy& copy) const {
     if (!service.task.volumes.contains(copy.name) || service.labels.contains(kRunLabel)) return false;
     if (service.app == copy.app) return service.mode == ServiceMode::kGlobal;
     const bool is_placed = !service.is_global() && service.labels.contains(kDeployLabel);
-    return !is_placed || own_copy(ledger, service.app, copy.name, copy.instance) != nullptr;
+    return !is_placed || own_copy(ledger, service.app, copy.name, copy.place) != nullptr;
   });
 }
 
-std::vector<std::set<std::string>> DataView::groups_on(const std::string& app, const std::string& instance) const {
+std::vector<std::set<std::string>> DataView::groups_on(const std::string& app, const Place& place) const {
   // The last services of a volume count, too, so that a rollback finds its volumes together.
   std::map<std::string, VolumeUser> by_service;
   VolumeUsers users;
   for (const VolumeCopy& copy : ledger.copies) {
-    if (!copy.belongs_to(app) || copy.instance != instance || !is_named_volume(copy.name)) continue;
+    if (!copy.belongs_to(app) || copy.place != place || !is_named_volume(copy.name)) continue;
     users.push_back({app, "", {copy.name}});
     for (const auto& [service, nodes] : copy.services) by_service[service].volumes.insert(copy.name);
   }
@@ -114,13 +112,13 @@ std::vector<std::set<std::string>> DataView::groups_on(const std::string& app, c
   return groups;
 }
 
-std::set<std::string> DataView::movable_volumes(const std::string& app, const std::string& instance) const {
+std::set<std::string> DataView::movable_volumes(const std::string& app, const Place& place) const {
   const auto stays = [&](const std::string& volume) {
-    const VolumeCopy& copy = *own_copy(ledger, app, volume, instance);
+    const VolumeCopy& copy = *own_copy(ledger, app, volume, place);
     return copy.is_lost() || is_tied(copy);
   };
   std::set<std::string> movable;
-  for (std::set<std::string>& group : groups_on(app, instance)) {
+  for (std::set<std::string>& group : groups_on(app, place)) {
     if (std::ranges::none_of(group, stays)) movable.merge(group);
   }
   return movable;

@@ -10,12 +10,12 @@ namespace terrace::node {
 namespace {
 
 // The old copy becomes obsolete.
-VolumeCopy& relocate(VolumeLedger& ledger, VolumeCopy& old, const std::string& instance, int64_t now) {
+VolumeCopy& relocate(VolumeLedger& ledger, VolumeCopy& old, const Place& place, int64_t now) {
   VolumeCopy moved = old;
   // Nothing erases what is left of a lost copy. If there are files, its node reports them.
   old.is_empty = old.is_empty || old.is_lost();
   make_obsolete(old, now);
-  moved.instance = instance;
+  moved.place = place;
   moved.state = CopyState::kUnused;
   moved.identity.clear();
   moved.is_missing = false;
@@ -28,15 +28,15 @@ void switch_moved(VolumeLedger& ledger, const DataJob& job, const DataView& view
   const bool lacks_writes = job.next > 0 && job.steps[job.next - 1].kind == DataStep::kStop;
   for (const std::string& volume : job.step().volumes) {
     if (VolumeCopy* old = own_copy(ledger, job.request.app, volume, job.from)) {
-      VolumeCopy& moved = relocate(ledger, *old, job.step().instance, view.now);
+      VolumeCopy& moved = relocate(ledger, *old, job.step().place, view.now);
       if (lacks_writes) {
         moved.loss = fmt::format("{} of {} is back on {}, without what was written after its move to the lost node {}.",
-                                 volume, moved.app, moved.instance, job.from);
+                                 volume, moved.app, moved.place.name, job.from.name);
         moved.loss_request = view.request_of(moved.app);
       }
       // Another application that had it earlier finds it on its new node.
       std::erase_if(ledger.copies, [&](const VolumeCopy& copy) {
-        return copy.name == volume && copy.instance == job.from && copy.app != job.request.app;
+        return copy.name == volume && copy.place == job.from && copy.app != job.request.app;
       });
     }
   }
@@ -49,11 +49,11 @@ void switch_restored(VolumeLedger& ledger, const DataJob& job, int64_t now) {
     if (step.kind != DataStep::kSwitch) continue;
     // The steps of an older agent name no copies.
     for (const std::string& volume : step.copies.empty() ? step.volumes : std::set<std::string>()) {
-      RestoredCopy& copy = step.copies.emplace_back(RestoredCopy{volume, "", volume, copy_id(volume, step.instance)});
+      RestoredCopy& copy = step.copies.emplace_back(RestoredCopy{volume, "", volume, copy_id(volume, step.place.name)});
       for (const VolumeCopy* each : copies_of(ledger, app, volume)) copy.id = each->is_lost() ? each->id : copy.id;
     }
     for (const RestoredCopy& copy : step.copies)
-      note_restored(ledger, app, copy, step.instance, job.request.source.value().time, now);
+      note_restored(ledger, app, copy, step.place, job.request.source.value().time, now);
   }
 }
 
@@ -61,9 +61,9 @@ void release(VolumeLedger& ledger, const DataJob& job, int64_t now) {
   const DataStep& step = job.step();
   const DataRequest& request = job.request;
   for (VolumeCopy& copy : ledger.copies) {
-    bool is_meant = copy.instance == step.instance && step.volumes.contains(copy.name);
+    bool is_meant = copy.place == step.place && step.volumes.contains(copy.name);
     // The step of an older agent stands for all copies, or without volumes for the lost ones.
-    if (step.instance.empty())
+    if (step.place == Place())
       is_meant =
           copy.belongs_to(request.app) && copy.name == request.volume && (!step.volumes.empty() || copy.is_lost());
     if (!is_meant || (job.is_automatic && !copy.is_leftover())) continue;
@@ -76,16 +76,16 @@ void release(VolumeLedger& ledger, const DataJob& job, int64_t now) {
 
 }  // namespace
 
-void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredCopy& restored,
-                   const std::string& instance, int64_t saved, int64_t now) {
-  VolumeCopy* copy = own_copy(ledger, app, restored.name, instance);
+void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredCopy& restored, const Place& place,
+                   int64_t saved, int64_t now) {
+  VolumeCopy* copy = own_copy(ledger, app, restored.name, place);
   for (VolumeCopy& each : ledger.copies) {
     if (copy == nullptr && each.belongs_to(app) && each.name == restored.name && each.id == restored.id) copy = &each;
   }
   if (copy == nullptr) {
-    copy = &put_copy(ledger, {app, restored.name, instance, CopyState::kUnused, restored.id, restored.number});
-  } else if (copy->instance != instance || copy->is_missing) {
-    copy = &relocate(ledger, *copy, instance, now);
+    copy = &put_copy(ledger, {app, restored.name, place, CopyState::kUnused, restored.id, restored.number});
+  } else if (copy->place != place || copy->is_missing) {
+    copy = &relocate(ledger, *copy, place, now);
   }
   if (restored.is_new) copy->id = restored.id;
   if (saved < copy->born) copy->born = 0;

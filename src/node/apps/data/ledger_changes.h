@@ -9,8 +9,8 @@ namespace terrace::node {
 
 VolumeLedger ledger_after_step(const DataView& view, const DataJob& job);
 
-// Notes that the instance has a copy from a backup of the time `saved`.
-void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredCopy& restored,
-                   const std::string& instance, int64_t saved, int64_t now);
+// Notes that the place has a copy from a backup of the time `saved`.
+void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredCopy& restored, const Place& place,
+                   int64_t saved, int64_t now);
 
 }  // namespace terrace::node

@@ -22,7 +22,7 @@ Status<> check_volumes_exist(const DataView& view, const std::string& app) {
     if (std::ranges::all_of(copies_of(view.ledger, app, copy.name), &VolumeCopy::is_lost) &&
         std::ranges::any_of(view.users_of(app, {copy.name}), runs))
       return Failure{fmt::format("the volume {} is lost with the node {}. Run \"terrace apps restore {} -lost\"",
-                                 copy.name, copy.instance, app)};
+                                 copy.name, copy.place.name, app)};
   }
   return {};
 }

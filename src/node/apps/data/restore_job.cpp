@@ -23,7 +23,7 @@ void ask_for_rollback(const DataView& view, DataBook& book, DataJob& job) {
   job.is_cancelling = false;
   const DataStep load = job.step();
   job.steps.insert(job.steps.begin() + static_cast<std::ptrdiff_t>(job.next) + 1,
-                   {{DataStep::kEndLoad, load.instance}, load});
+                   {{DataStep::kEndLoad, load.place}, load});
   go_on(view, book, job);
 }
 

@@ -79,15 +79,13 @@ class RestorePlacement {
     return part == source_.parts.end() ? 0 : part->bytes / std::max<size_t>(part->volumes.size(), 1);
   }
 
-  void put(const RestoredCopy& copy, const std::string& instance) {
-    const auto is_same = [&](const DataStep& step) {
-      return step.instance == instance && step.snapshot == copy.snapshot;
-    };
-    if (std::ranges::none_of(steps_, is_same)) steps_.push_back({DataStep::kFetch, instance, {}, copy.snapshot});
+  void put(const RestoredCopy& copy, const Place& place) {
+    const auto is_same = [&](const DataStep& step) { return step.place == place && step.snapshot == copy.snapshot; };
+    if (std::ranges::none_of(steps_, is_same)) steps_.push_back({DataStep::kFetch, place, {}, copy.snapshot});
     DataStep& step = *std::ranges::find_if(steps_, is_same);
     step.volumes.insert(copy.name);
     step.copies.push_back(copy);
-    note_restored(ledger_, app_, copy, instance, source_.time, view_.now);
+    note_restored(ledger_, app_, copy, place, source_.time, view_.now);
     std::erase(open_, copy);
   }
 
@@ -98,8 +96,8 @@ class RestorePlacement {
       volumes.insert(copy.name);
       need.bytes += bytes_of(copy);
     }
-    const std::string instance = TRY(node_for_copies(view_, app_, volumes, std::move(need)));
-    for (const RestoredCopy& copy : copies) put(copy, instance);
+    const Place place = TRY(node_for_copies(view_, app_, volumes, std::move(need)));
+    for (const RestoredCopy& copy : copies) put(copy, place);
     return {};
   }
 
@@ -119,9 +117,9 @@ class RestorePlacement {
       if (view_.is_tied(*present))
         return Failure{"another application, a global service or another mount uses the files of " + copy.name};
       if (present->is_lost() && !present->is_missing) continue;
-      const std::string instance = present->instance;
-      TRY(require_ready(view_, instance, {copy.name}));
-      put(copy, instance);
+      const Place place = present->place;
+      TRY(require_ready(view_, place, {copy.name}));
+      put(copy, place);
     }
     return {};
   }
@@ -130,10 +128,10 @@ class RestorePlacement {
   Status<> replace_lost_replicas() {
     for (const RestoredCopy& first : RestoredCopies(open_)) {
       if (first.is_new || !replaced_by(first)->is_lost() || copies_of(ledger_, app_, first.name).size() == 1) continue;
-      const std::string gone = replaced_by(first)->instance;
+      const Place gone = replaced_by(first)->place;
       for (const std::set<std::string>& group : view_.groups_on(app_, gone)) {
         const auto was_there = [&](const RestoredCopy& copy) {
-          return !copy.is_new && group.contains(copy.name) && replaced_by(copy)->instance == gone;
+          return !copy.is_new && group.contains(copy.name) && replaced_by(copy)->place == gone;
         };
         if (group.contains(first.name)) TRY(put_on_new_node(open_copies(was_there), view_.users_on(app_, gone, group)));
       }
@@ -148,9 +146,9 @@ class RestorePlacement {
     VolumeLedger placed = ledger_;
     for (const Obstacle& obstacle : place_groups(view_, request, placed)) TRY(failure_of(obstacle));
     for (const RestoredCopy& copy : first) {
-      const std::string instance = copies_of(placed, app_, copy.name).at(0)->instance;
-      TRY(require_ready(view_, instance, {copy.name}));
-      put(copy, instance);
+      const Place place = copies_of(placed, app_, copy.name).at(0)->place;
+      TRY(require_ready(view_, place, {copy.name}));
+      put(copy, place);
     }
     return {};
   }
@@ -209,15 +207,15 @@ uint64_t certain_bytes(const DataView& view, const DataRequest& request, const D
 }
 
 Status<> check_room(const DataView& view, const DataRequest& request, const DataSteps& fetches) {
-  std::map<std::string, uint64_t> needs;  // by instance
-  for (const DataStep& fetch : fetches) needs[fetch.instance] += certain_bytes(view, request, fetch);
-  for (const auto& [instance, bytes] : needs) {
-    const uint64_t room = free_disk_bytes(view, instance).value_or(bytes);
+  std::map<Place, uint64_t> needs;
+  for (const DataStep& fetch : fetches) needs[fetch.place] += certain_bytes(view, request, fetch);
+  for (const auto& [place, bytes] : needs) {
+    const uint64_t room = free_disk_bytes(view, place).value_or(bytes);
     if (room < bytes)
       return Failure{
           fmt::format("the backup needs {} MiB next to the present files, and {} has {} MiB left. Make "
                       "room there, or first move the volumes with \"terrace apps volumes move\"",
-                      bytes >> 20U, instance, room >> 20U)};
+                      bytes >> 20U, place.name, room >> 20U)};
   }
   return {};
 }
@@ -229,17 +227,15 @@ Result<DataSteps> plan_lookups(const DataView& view, const DataRequest& request,
   const BackupPart any = source.parts.empty() ? source.database.value_or(BackupPart()) : source.parts.front();
   DataSteps steps;
   for (const DataStep& step : later) {
-    if (step.kind == DataStep::kDump) steps.push_back({DataStep::kPull, step.instance});
-    if (step.kind == DataStep::kFetch) steps.push_back({DataStep::kCheck, step.instance, {}, step.snapshot});
-    if (step.kind == DataStep::kSave) TRY(require_ready(view, step.instance, step.volumes));
+    if (step.kind == DataStep::kDump) steps.push_back({DataStep::kPull, step.place});
+    if (step.kind == DataStep::kFetch) steps.push_back({DataStep::kCheck, step.place, {}, step.snapshot});
+    if (step.kind == DataStep::kSave) TRY(require_ready(view, step.place, step.volumes));
   }
   for (const DataStep& step : later) {
-    const auto is_on_its_node = [&](const DataStep& each) {
-      return opens_snapshot(each) && each.instance == step.instance;
-    };
+    const auto is_on_its_node = [&](const DataStep& each) { return opens_snapshot(each) && each.place == step.place; };
     const bool saves = step.kind == DataStep::kSave || (step.kind == DataStep::kSaveDump && !source.database);
     if (saves && !any.snapshot.empty() && std::ranges::none_of(steps, is_on_its_node))
-      steps.push_back({DataStep::kCheck, step.instance, {}, any.snapshot});
+      steps.push_back({DataStep::kCheck, step.place, {}, any.snapshot});
   }
   const auto has_tasks = [](const Service* service) { return service->is_replicated() && service->replicas > 0; };
   return std::ranges::any_of(view.services_of(request.app), has_tasks) ? steps : DataSteps();
@@ -267,12 +263,12 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   for (const DataStep& fetch : fetches) {
     std::set<std::string> added = fetch.volumes;
     std::erase_if(added, [&](const std::string& volume) {
-      const VolumeCopy* present = own_copy(view.ledger, app, volume, fetch.instance);
+      const VolumeCopy* present = own_copy(view.ledger, app, volume, fetch.place);
       return present != nullptr && present->is_live() && !present->is_empty;
     });
-    std::ranges::copy(plan_claim(view, fetch.instance, added), std::back_inserter(steps));
+    std::ranges::copy(plan_claim(view, fetch.place, added), std::back_inserter(steps));
   }
-  const std::string loader = source.database ? TRY(any_node(view)) : "";
+  const Place loader = source.database ? TRY(any_node(view)) : Place();
   const DataStep fetch_dump{DataStep::kFetchDump, loader, {}, source.database.value_or(BackupPart()).snapshot};
   // The dump is read once while the application still runs.
   if (source.database) steps.insert(steps.end(), {fetch_dump, {DataStep::kConnect, loader}});

@@ -78,7 +78,7 @@ const StepRules& rules_of(const DataStep& step) {
 std::string step_text(const DataJob& job) {
   const DataStep& step = job.step();
   return fmt::format(fmt::runtime(rules_of(step).text), fmt::arg("app", job.request.app),
-                     fmt::arg("node", step.instance),
+                     fmt::arg("node", step.place.name),
                      fmt::arg("volumes", fmt::format("{}", fmt::join(step.volumes, ", "))),
                      fmt::arg("service", pulls_dump_image(step) ? "pg_dump" : step.service));
 }

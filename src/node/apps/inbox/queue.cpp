@@ -11,6 +11,7 @@
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/runs/unfinished_runs.h"
+#include "node/apps/volumes/volume_view.h"
 
 namespace terrace::node {
 
@@ -56,10 +57,10 @@ std::string missing_nodes(const DockerView& docker, const Fits& fits) {
 
 std::string job_obstacle(const DockerView& docker, const DataJob& job) {
   const DataStep& step = job.step();
-  if (step.instance.empty() || (!step.is_run() && step.kind != DataStep::kStart)) return "";
-  if (std::ranges::count(docker.nodes, step.instance, &SwarmNode::instance) == 0)
-    return fmt::format("the node {} is not in the swarm", step.instance);
-  return missing_nodes(docker, [&](const SwarmNode& node) { return node.instance == step.instance; });
+  if (step.place == Place() || (!step.is_run() && step.kind != DataStep::kStart)) return "";
+  const Reach reach = reach_of(step.place, docker);
+  if (reach.node == nullptr) return fmt::format("the node {} is not in the swarm", reach.instance);
+  return missing_nodes(docker, [&](const SwarmNode& node) { return node.instance == reach.instance; });
 }
 
 // Docker's `error` only counts the nodes.

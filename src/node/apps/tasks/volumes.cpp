@@ -18,7 +18,7 @@ Names GoneInstances::unlisted(const VolumeLedger& ledger, const DockerView& dock
   Names instances;
   for (const auto& [node, instance] : instances_by_node(docker.nodes)) instances.insert(instance);
   for (const VolumeCopy& copy : ledger.copies) {
-    if (!copy.is_lost() || copy.is_missing) instances.insert(copy.instance);
+    if (!copy.is_lost() || copy.is_missing) instances.insert(copy.place.name);
   }
   for (const auto& [role, group] : listing.groups) {
     for (const Instance& each : group.instances) instances.erase(each.id);

@@ -15,12 +15,12 @@ namespace terrace::node {
 
 namespace {
 
-using Places = std::vector<std::string>;
+using Places = std::vector<Place>;
 using Copies = std::vector<const VolumeCopy*>;
 
 // A node that has yet to join a new swarm keeps its services.
-bool may_run_on(const VolumeView& view, const VolumeUser& user, const std::string& instance) {
-  const SwarmNode* node = view.node_of(instance);
+bool may_run_on(const VolumeView& view, const VolumeUser& user, const Place& place) {
+  const SwarmNode* node = view.reach(place).node;
   return node == nullptr || satisfies(*node, user.constraints);
 }
 
@@ -33,7 +33,7 @@ bool has_allowed_places(const VolumeView& view, const VolumeLedger& ledger, cons
   const Places places = places_of(user, ledger);
   return first_place(user, ledger) && std::ranges::all_of(ledger.copies, [&](const VolumeCopy& copy) {
            return !is_placed_on(user, copy) ||
-                  (std::ranges::count(places, copy.instance) > 0 && may_run_on(view, user, copy.instance));
+                  (std::ranges::count(places, copy.place) > 0 && may_run_on(view, user, copy.place));
          });
 }
 
@@ -63,9 +63,9 @@ Failure<Obstacle> conflict(std::string why, std::string command) {
 }
 
 // Returns the command that takes a copy away from its node.
-std::string command_for(const VolumeCopy& copy, const std::string& target) {
-  if (copy.is_found) return fmt::format("terrace apps volumes delete -node={} {}", copy.instance, copy.name);
-  return fmt::format("terrace apps volumes move -node={} {} {}", copy.instance, copy.name, target);
+std::string command_for(const VolumeCopy& copy, const Place& target) {
+  if (copy.is_found) return fmt::format("terrace apps volumes delete -node={} {}", copy.place.name, copy.name);
+  return fmt::format("terrace apps volumes move -node={} {} {}", copy.place.name, copy.name, target.name);
 }
 
 // Works on its own ledger, so that an obstacle changes nothing.
@@ -76,7 +76,7 @@ class GroupPlacement {
 
   Result<VolumeLedger, Obstacle> run() {
     give_up_lost_copies();
-    Result<std::string, Obstacle> node = group_node();
+    Result<Place, Obstacle> node = group_node();
     // The services of a split volume stay where they are, until an operator chooses.
     const bool stays = !node.ok() && std::ranges::all_of(group_, [&](const VolumeUser& user) {
       return has_allowed_places(view_, ledger_, user);
@@ -85,7 +85,7 @@ class GroupPlacement {
     if (!node.ok() && !stays) return Failure{node.error()};
     std::map<std::string, Places> places;
     for (const VolumeUser& user : group_) {
-      const std::string first = stays ? first_place(user, ledger_).value() : *node;
+      const Place first = stays ? first_place(user, ledger_).value() : *node;
       TRY(check_first_copies(user, first));
       places[user.name] = TRY(places_from(user, first));
     }
@@ -110,8 +110,8 @@ class GroupPlacement {
     });
   }
 
-  bool allows_group(const std::string& instance) const {
-    return std::ranges::all_of(group_, [&](const VolumeUser& user) { return may_run_on(view_, user, instance); });
+  bool allows_group(const Place& place) const {
+    return std::ranges::all_of(group_, [&](const VolumeUser& user) { return may_run_on(view_, user, place); });
   }
 
   void give_up_lost_copies() {
@@ -131,7 +131,7 @@ class GroupPlacement {
   bool give_up_empty_copies() {
     bool has_any = false;
     for (VolumeCopy& copy : ledger_.copies) {
-      if (!is_own(copy) || !copy.is_empty || !view_.is_ready(copy.instance)) continue;
+      if (!is_own(copy) || !copy.is_empty || !view_.reach(copy.place).is_ready()) continue;
       has_any = true;
       may_create_.insert(copy.name);
       unplace(ledger_, copy);
@@ -149,7 +149,7 @@ class GroupPlacement {
     }
     if (!shared.empty()) return shared.front();
     if (found.empty() || has_global_user(volume)) return nullptr;
-    const auto is_excluded = [&](const VolumeCopy* copy) { return !allows_group(copy->instance); };
+    const auto is_excluded = [&](const VolumeCopy* copy) { return !allows_group(copy->place); };
     if (!std::ranges::all_of(found, is_excluded)) std::erase_if(found, is_excluded);
     if (found.size() > 1) return several_copies(found);
     return found.front();
@@ -157,7 +157,7 @@ class GroupPlacement {
 
   static Failure<Obstacle> several_copies(const Copies& copies) {
     return conflict(fmt::format("the volume {} has different copies on {} and {}, and one of them must be deleted",
-                                copies[0]->name, copies[0]->instance, copies[1]->instance),
+                                copies[0]->name, copies[0]->place.name, copies[1]->place.name),
                     "terrace apps volumes delete -node=NODE " + copies[0]->name);
   }
 
@@ -178,23 +178,23 @@ class GroupPlacement {
     return several_copies(all);
   }
 
-  Result<std::string, Obstacle> group_node() const {
+  Result<Place, Obstacle> group_node() const {
     const VolumeCopy* anchor = nullptr;
     const VolumeCopy* survivor = nullptr;  // a further replica's copy
     for (const std::string& volume : volumes_) {
       const VolumeCopy* first = is_named_volume(volume) ? TRY(first_copy(volume)) : nullptr;
       if (first == nullptr || !view_.policy.group_services) continue;
       if (without_first_.contains(volume) && first->belongs_to(app_)) {
-        if (!first->services.empty() && allows_group(first->instance)) survivor = first;
+        if (!first->services.empty() && allows_group(first->place)) survivor = first;
         continue;
       }
       if (anchor == nullptr) anchor = first;
-      if (anchor->instance != first->instance) return apart(*anchor, *first);
+      if (anchor->place != first->place) return apart(*anchor, *first);
     }
     if (anchor == nullptr) anchor = survivor;
-    if (anchor != nullptr && (anchor->is_lost() || allows_group(anchor->instance))) return anchor->instance;
+    if (anchor != nullptr && (anchor->is_lost() || allows_group(anchor->place))) return anchor->place;
     if (anchor != nullptr) return excluded(*anchor, group_);
-    if (const std::optional<std::string> node = node_with_folders()) return *node;
+    if (const std::optional<Place> node = node_with_folders()) return *node;
     return new_node(group_, {});
   }
 
@@ -207,28 +207,28 @@ class GroupPlacement {
     }
     if (missing) return {std::move(*missing)};
     const auto weight = [&](const VolumeCopy& copy) {
-      return std::tuple(allows_group(copy.instance), copy.is_found, view_.bytes_of(copy.name, copy.instance));
+      return std::tuple(allows_group(copy.place), copy.is_found, view_.bytes_of(copy.name, copy.place));
     };
-    return conflict(fmt::format("the volumes {} on {} and {} on {} must be on one node, for {}", a.name, a.instance,
-                                b.name, b.instance, fmt::join(names_of(group_), ", ")),
-                    weight(a) < weight(b) ? command_for(a, b.instance) : command_for(b, a.instance));
+    return conflict(fmt::format("the volumes {} on {} and {} on {} must be on one node, for {}", a.name, a.place.name,
+                                b.name, b.place.name, fmt::join(names_of(group_), ", ")),
+                    weight(a) < weight(b) ? command_for(a, b.place) : command_for(b, a.place));
   }
 
   Failure<Obstacle> excluded(const VolumeCopy& copy, const VolumeUsers& users) const {
-    const Result<std::string, Obstacle> other = new_node(users, {});
+    const Result<Place, Obstacle> other = new_node(users, {});
     const std::string why = fmt::format("the constraints of {} exclude {}, which has {}",
-                                        fmt::join(names_of(users), ", "), copy.instance, copy.name);
+                                        fmt::join(names_of(users), ", "), copy.place.name, copy.name);
     return conflict(why, other.ok() ? command_for(copy, *other) : "");
   }
 
   // Returns a node on which the group had its bind mounts, or else one on which other services have them.
-  std::optional<std::string> node_with_folders() const {
-    std::set<std::tuple<bool, uint64_t, std::string>> choices;
+  std::optional<Place> node_with_folders() const {
+    std::set<std::tuple<bool, uint64_t, Place>> choices;
     for (const VolumeCopy& copy : ledger_.copies) {
-      if (is_own(copy) && !is_named_volume(copy.name) && allows_group(copy.instance))
-        choices.emplace(!overlap(services_of(copy), names_of(group_)), copy.number, copy.instance);
+      if (is_own(copy) && !is_named_volume(copy.name) && allows_group(copy.place))
+        choices.emplace(!overlap(services_of(copy), names_of(group_)), copy.number, copy.place);
     }
-    return choices.empty() ? std::nullopt : std::optional(std::get<std::string>(*choices.begin()));
+    return choices.empty() ? std::nullopt : std::optional(std::get<Place>(*choices.begin()));
   }
 
   // A restore erases an obsolete copy itself, but must not replace one that its question has not listed.
@@ -237,7 +237,7 @@ class GroupPlacement {
     return copy.state == CopyState::kFilling || (copy.state == CopyState::kObsolete && !copy.is_empty);
   }
 
-  Result<std::string, Obstacle> new_node(VolumeUsers users, const Places& taken) const {
+  Result<Place, Obstacle> new_node(VolumeUsers users, const Places& taken) const {
     const std::set<std::string> volumes = volumes_of(users);
     for (VolumeUser& user : users) user.replicas = user.is_colocated ? user.replicas : 1;
     NodeNeed need{.users = users, .neighbors = request_.users};
@@ -245,11 +245,11 @@ class GroupPlacement {
     bool has_leftovers = false;
     for (const VolumeCopy& copy : ledger_.copies) {
       if (!volumes.contains(copy.name) || !is_in_the_way(copy)) continue;
-      need.forbidden[copy.instance] = "has another copy of " + copy.name;
+      need.forbidden[copy.place] = "has another copy of " + copy.name;
       has_leftovers = has_leftovers || copy.is_leftover();
     }
-    for (const std::string& instance : taken) need.forbidden[instance] = "has no room for another replica";
-    const Result<std::string, NoNode> node = choose_node(view_, ledger_, need);
+    for (const Place& place : taken) need.forbidden[place] = "has no room for another replica";
+    const Result<Place, NoNode> node = choose_node(view_, ledger_, need);
     if (node.ok()) return *node;
     return Failure{Obstacle{.kind = Obstacle::kNoNode,
                             .why = fmt::format("no node fits {} with {}: {}", fmt::join(names_of(users), ", "),
@@ -259,7 +259,7 @@ class GroupPlacement {
   }
 
   // Returns the nodes of all replicas. Only a service that grows, or that lacks room, gets further ones.
-  Result<Places, Obstacle> places_from(const VolumeUser& user, const std::string& first) const {
+  Result<Places, Obstacle> places_from(const VolumeUser& user, const Place& first) const {
     std::multimap<std::pair<bool, uint64_t>, const VolumeCopy*> known;
     uint64_t before = 0;
     for (const VolumeCopy& copy : ledger_.copies) {
@@ -274,16 +274,16 @@ class GroupPlacement {
     const bool has_named = std::ranges::any_of(user.volumes, is_named_volume);
     for (const auto& [rank, copy] : known) {
       const bool had_it = copy->services.contains(user.name);
-      if (places.size() == user.wanted_nodes() || std::ranges::count(places, copy->instance) > 0) continue;
+      if (places.size() == user.wanted_nodes() || std::ranges::count(places, copy->place) > 0) continue;
       if (is_named_volume(copy->name) != has_named || (!had_it && !wants_more())) continue;
-      if (may_run_on(view_, user, copy->instance)) {
-        places.push_back(copy->instance);
+      if (may_run_on(view_, user, copy->place)) {
+        places.push_back(copy->place);
       } else if (had_it && has_named) {
         return excluded(*copy, {user});
       }
     }
     while (wants_more()) {
-      const Result<std::string, Obstacle> node = new_node({user}, places);
+      const Result<Place, Obstacle> node = new_node({user}, places);
       if (!node.ok()) return has_room(user, places) ? Result<Places, Obstacle>(places) : Failure{node.error()};
       places.push_back(*node);
     }
@@ -292,7 +292,7 @@ class GroupPlacement {
 
   bool has_room(const VolumeUser& user, const Places& places) const {
     uint64_t room = 0;
-    for (const std::string& instance : places) room += room_for(view_, user, instance);
+    for (const Place& place : places) room += room_for(view_, user, place);
     return room >= user.replicas;
   }
 
@@ -302,9 +302,9 @@ class GroupPlacement {
     return {};
   }
 
-  Status<Obstacle> check_first_copies(const VolumeUser& user, const std::string& instance) {
+  Status<Obstacle> check_first_copies(const VolumeUser& user, const Place& place) {
     for (const std::string& volume : user.volumes) {
-      const VolumeCopy* there = copy_on(ledger_, volume, instance);
+      const VolumeCopy* there = copy_on(ledger_, volume, place);
       const bool is_new = there == nullptr || there->is_leftover();
       if (is_new && !may_create_.contains(volume) && !request_.restored.contains(volume))
         TRY(note(known_data(view_, request_, ledger_, user, volume)));
@@ -312,17 +312,17 @@ class GroupPlacement {
     return {};
   }
 
-  Status<Obstacle> create_copy(const std::string& volume, const std::string& instance) {
-    const VolumeCopy* there = copy_on(ledger_, volume, instance);
+  Status<Obstacle> create_copy(const std::string& volume, const Place& place) {
+    const VolumeCopy* there = copy_on(ledger_, volume, place);
     if (there != nullptr && is_in_the_way(*there))
       return Failure{Obstacle{.kind = Obstacle::kNoNode,
-                              .why = fmt::format("{} still has another copy of {}", instance, volume),
+                              .why = fmt::format("{} still has another copy of {}", place.name, volume),
                               .may_pass = there->is_leftover()}};
     const bool is_empty = there == nullptr || there->is_empty || !there->is_live();
-    VolumeCopy& copy = adopt_copy(ledger_, app_, volume, instance);
+    VolumeCopy& copy = adopt_copy(ledger_, app_, volume, place);
     copy.is_empty = is_empty;
     copy.born = copy.since = view_.now;
-    copy.id = copy_id(volume, instance, view_.now);
+    copy.id = copy_id(volume, place.name, view_.now);
     return {};
   }
 
@@ -330,7 +330,7 @@ class GroupPlacement {
   void warn_of_found_copy(VolumeCopy& copy, const VolumeUser& user) const {
     if (has_global_user(copy.name)) return;
     copy.loss = fmt::format("A replica of {} in {} has an earlier copy of {}, which was still on {}.", user.name, app_,
-                            copy.name, copy.instance);
+                            copy.name, copy.place.name);
     copy.loss_request = view_.request_of(app_);
   }
 
@@ -339,26 +339,25 @@ class GroupPlacement {
       std::string fate;  // of data that the user no longer has
       for (const VolumeCopy& copy : given_up_) {
         if (copy.name == volume)
-          fate = (copy.is_missing ? "was removed from " : "was on the terminated node ") + copy.instance;
+          fate = (copy.is_missing ? "was removed from " : "was on the terminated node ") + copy.place.name;
       }
-      std::string entered = places.front();
-      for (const std::string& instance : places) {
-        if (own_copy(ledger_, app_, volume, instance) != nullptr) continue;
+      Place entered = places.front();
+      for (const Place& place : places) {
+        if (own_copy(ledger_, app_, volume, place) != nullptr) continue;
         const Copies others = copies_of(ledger_, app_, volume);
-        if (instance == places.front() && !request_.is_change && !others.empty() && !others.front()->is_empty &&
+        if (place == places.front() && !request_.is_change && !others.empty() && !others.front()->is_empty &&
             !is_named_volume(volume))
-          fate = "is still on " + others.front()->instance;
-        const VolumeCopy* there = copy_on(ledger_, volume, instance);
+          fate = "is still on " + others.front()->place.name;
+        const VolumeCopy* there = copy_on(ledger_, volume, place);
         const bool is_found = there != nullptr && there->is_found;
         if (is_found && !fate.empty()) fate += ". It now has an earlier copy, which was on its new node";
-        TRY(create_copy(volume, entered = instance));
-        if (is_found && instance != places.front())
-          warn_of_found_copy(*own_copy(ledger_, app_, volume, instance), user);
+        TRY(create_copy(volume, entered = place));
+        if (is_found && place != places.front()) warn_of_found_copy(*own_copy(ledger_, app_, volume, place), user);
       }
       for (VolumeCopy& copy : ledger_.copies) {
         if (!is_own(copy) || copy.name != volume) continue;
         copy.services.erase(user.name);
-        if (std::ranges::count(places, copy.instance) > 0) TRY(use(copy, user, copy.instance == entered ? fate : ""));
+        if (std::ranges::count(places, copy.place) > 0) TRY(use(copy, user, copy.place == entered ? fate : ""));
       }
     }
     return {};
@@ -370,7 +369,7 @@ class GroupPlacement {
     if (user.replicas > 0 || user.is_idle) copy.state = CopyState::kInUse;
     if (fate.empty()) return {};
     copy.loss = fmt::format("{} of {} runs on {} without the data that it had in {}. That data {}.", user.name, app_,
-                            copy.instance, copy.name, fate);
+                            copy.place.name, copy.name, fate);
     copy.loss_request = view_.request_of(app_);
     return {};
   }

@@ -17,27 +17,26 @@ namespace {
 constexpr std::string_view kOnInstance = "node.labels.instance == ";
 constexpr const char* kNoInstance = "none";
 
-bool has_copy_that(const VolumeUser& user, const VolumeLedger& ledger, const std::string& instance, auto predicate) {
+bool has_copy_that(const VolumeUser& user, const VolumeLedger& ledger, const Place& place, auto predicate) {
   return std::ranges::any_of(user.volumes, [&](const std::string& volume) {
-    return std::invoke(predicate, *own_copy(ledger, user.app, volume, instance));
+    return std::invoke(predicate, *own_copy(ledger, user.app, volume, place));
   });
 }
 
-// A terminated node stays in the hold, because another hold can restart the other replicas.
-std::set<std::string> held_instances(const VolumeUser& user, const VolumeLedger& ledger) {
-  std::set<std::string> instances;
-  std::vector<std::string> places = places_of(user, ledger);
+// A place that no node can reach stays in the hold, because another hold can restart the other replicas.
+std::vector<Place> held_places(const VolumeUser& user, const VolumeLedger& ledger) {
+  std::vector<Place> places = places_of(user, ledger);
   // While its group has an obstacle, it may have shrunk, and one replica may have to wait for the first copies.
   places.resize(std::min<size_t>(places.size(), user.wanted_nodes()));
   if (places.size() == user.wanted_nodes() && !has_first_copies(user, ledger, places)) places.pop_back();
-  for (const std::string& instance : places) {
-    if (!has_copy_that(user, ledger, instance, &VolumeCopy::is_missing)) instances.insert(instance);
-  }
-  return instances;
+  std::erase_if(places, [&](const Place& each) { return has_copy_that(user, ledger, each, &VolumeCopy::is_missing); });
+  return places;
 }
 
-std::string label_for(const std::set<std::string>& instances) {
-  return kHoldLabelPrefix + short_hash(fmt::format("{}", fmt::join(instances, " ")));
+std::string label_for(const std::vector<Place>& places) {
+  std::set<std::string> names;
+  for (const Place& place : places) names.insert(place.name);
+  return kHoldLabelPrefix + short_hash(fmt::format("{}", fmt::join(names, " ")));
 }
 
 std::string on_label(const std::string& label) {
@@ -53,7 +52,9 @@ std::set<std::string> allowed_instances(const DockerView& docker, const Service&
 }
 
 // Older agents hold replicas by excluding all other nodes. That is enough until a node joins or fails.
-bool is_held_by_exclusion(const DockerView& docker, const Service& service, const std::set<std::string>& instances) {
+bool is_held_by_exclusion(const DockerView& docker, const Service& service, const std::vector<Place>& places) {
+  std::set<std::string> instances;
+  for (const Place& place : places) instances.insert(reach_of(place, docker).instance);
   const auto runs = [&](const SwarmTask& task) { return task.service_id == service.id && task.is_running(); };
   return instances.size() > 1 && allowed_instances(docker, service) == instances && service.replicas > 0 &&
          std::cmp_equal(std::ranges::count_if(docker.tasks, runs), service.replicas);
@@ -61,10 +62,14 @@ bool is_held_by_exclusion(const DockerView& docker, const Service& service, cons
 
 }  // namespace
 
+std::string constraint_for(const Place& place) {
+  return std::string(kOnInstance) + place.name;
+}
+
 std::string hold_for(const VolumeUser& user, const VolumeLedger& ledger) {
-  const std::set<std::string> instances = held_instances(user, ledger);
-  if (instances.size() > 1) return on_label(label_for(instances));
-  return std::string(kOnInstance) + (instances.empty() ? kNoInstance : *instances.begin());
+  const std::vector<Place> places = held_places(user, ledger);
+  if (places.size() > 1) return on_label(label_for(places));
+  return constraint_for(places.empty() ? Place(kNoInstance) : places.front());
 }
 
 std::optional<nlohmann::json> held_spec(const DockerView& docker, const VolumeLedger& ledger, const Service& service) {
@@ -74,7 +79,7 @@ std::optional<nlohmann::json> held_spec(const DockerView& docker, const VolumeLe
   std::vector<std::string> constraints = service.own_constraints();
   if (user != nullptr) constraints.push_back(hold_for(*user, ledger));
   if (constraints == service.task.constraints) return std::nullopt;
-  if (user != nullptr && is_held_by_exclusion(docker, service, held_instances(*user, ledger))) return std::nullopt;
+  if (user != nullptr && is_held_by_exclusion(docker, service, held_places(*user, ledger))) return std::nullopt;
   nlohmann::json spec = service.spec;
   spec["TaskTemplate"]["Placement"]["Constraints"] = constraints;
   spec["Labels"][kHeldLabel] = user == nullptr ? "0" : "1";
@@ -87,11 +92,11 @@ Result<std::vector<std::string>> run_constraints(const DockerView& docker, const
   const VolumeUser* user = find_user(users, service.name);
   std::vector<std::string> constraints = service.own_constraints();
   if (user == nullptr) return constraints;
-  const std::optional<std::string> first = first_place(*user, ledger);
+  const std::optional<Place> first = first_place(*user, ledger);
   if (!first || has_copy_that(*user, ledger, *first, &VolumeCopy::is_lost))
     return fail_with(Error::kRefused, fmt::format("no node has {}. \"terrace status\" says what to do",
                                                   fmt::join(user->volumes, " and ")));
-  constraints.push_back(std::string(kOnInstance) + *first);
+  constraints.push_back(constraint_for(*first));
   return constraints;
 }
 
@@ -99,10 +104,10 @@ std::map<const SwarmNode*, Labels> hold_labels(const DockerView& docker, const V
                                                const VolumeUsers& users, bool prunes) {
   std::map<std::string, Labels> wanted;  // by instance
   for (const VolumeUser& user : users) {
-    const std::set<std::string> instances = held_instances(user, ledger);
-    if (instances.size() < 2) continue;
-    const std::string label = label_for(instances);
-    for (const std::string& instance : instances) wanted[instance][label] = "true";
+    const std::vector<Place> places = held_places(user, ledger);
+    if (places.size() < 2) continue;
+    const std::string label = label_for(places);
+    for (const Place& place : places) wanted[reach_of(place, docker).instance][label] = "true";
   }
   const auto is_unused = [&](const auto& label) {
     return label.first.starts_with(kHoldLabelPrefix) && std::ranges::none_of(docker.services, [&](const Service& each) {

@@ -14,6 +14,9 @@
 
 namespace terrace::node {
 
+// Returns the constraint that only the node with that place meets. It is the same while no node can reach the place.
+std::string constraint_for(const Place& place);
+
 // No node meets it while the user has no place.
 std::string hold_for(const VolumeUser& user, const VolumeLedger& ledger);
 

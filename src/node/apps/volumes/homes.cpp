@@ -20,7 +20,7 @@ void take_over_home(VolumeLedger& ledger, const VolumeHome& home) {
   for (const std::string& volume : home.volumes) {
     for (const std::set<std::string>* instances : {&home.instances, &home.gone}) {
       for (const std::string& instance : *instances) {
-        VolumeCopy& copy = adopt_copy(ledger, home.app, volume, instance);
+        VolumeCopy& copy = adopt_copy(ledger, home.app, volume, Place(instance));
         copy.state = instances == &home.gone ? CopyState::kLost : CopyState::kInUse;
         copy.is_missing = copy.is_missing && copy.is_lost();
         copy.is_empty = false;
@@ -43,7 +43,7 @@ std::vector<VolumeHome> homes_of(const VolumeLedger& ledger) {
     for (const auto& [service, nodes] : services) {
       VolumeHome& home =
           single.try_emplace({copy.app, service, copy.name}, VolumeHome{copy.app, service, {copy.name}}).first->second;
-      (copy.is_lost() ? home.gone : home.instances).insert(copy.instance);
+      (copy.is_lost() ? home.gone : home.instances).insert(copy.place.name);
       home.tasks = std::max(home.tasks, nodes);
       home.awaits_restore = !home.gone.empty();
       home.moved = std::max(home.moved, copy.since);
@@ -81,13 +81,14 @@ VolumeLedger take_over_homes(VolumeLedger ledger) {
 
 void take_over_obsolete(VolumeLedger& ledger, const NodeVolumes& obsolete, int64_t now) {
   for (const auto& [instance, names] : obsolete) {
+    const Place place(instance);
     for (const std::string& name : names) {
-      const VolumeCopy* there = copy_on(ledger, name, instance);
+      const VolumeCopy* there = copy_on(ledger, name, place);
       if (there != nullptr && (there->is_leftover() || !there->services.empty())) continue;
       // Without a successor it was deleted, and is empty. If it is not, its node reports it.
-      VolumeCopy copy{.app = there == nullptr ? "" : there->app, .name = name, .instance = instance, .is_empty = true};
+      VolumeCopy copy{.app = there == nullptr ? "" : there->app, .name = name, .place = place, .is_empty = true};
       for (const VolumeCopy& other : ledger.copies) {
-        if (other.name == name && !other.services.empty()) copy = {other.app, name, instance, other.state, other.id};
+        if (other.name == name && !other.services.empty()) copy = {other.app, name, place, other.state, other.id};
       }
       make_obsolete(put_copy(ledger, std::move(copy)), now);
     }

@@ -63,7 +63,7 @@ std::string predecessor_at(const VolumeView& view, const PlacementRequest& reque
     if (!copy.belongs_to(user.app) || copy.is_empty || (copy.is_lost() && view.backup_for(copy) == nullptr)) continue;
     if (copy.name != user.mounts.at(path) && !was_at(copy, request.users, user, path)) continue;
     const bool can_keep = is_named_volume(copy.name) && is_named_volume(user.mounts.at(path));
-    return fmt::format("{} on {}{}", copy.name, copy.instance,
+    return fmt::format("{} on {}{}", copy.name, copy.place.name,
                        can_keep ? fmt::format(" (to keep that, mount a volume with name: {})", copy.name) : "");
   }
   // Versions of older commands have volumes without names, and images have their own.
@@ -95,7 +95,7 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
   if (!view.policy.wait_for_known_data) return std::nullopt;
   if (is_named_volume(volume)) {
     if (view.backups == nullptr) return unknown_backups(volume);
-    const VolumeCopy copy{user.app, volume, ""};
+    const VolumeCopy copy{user.app, volume, {}};
     const AppBackup* backup = view.backup_for(copy);
     const int64_t deleted = ledger.deleted.contains(volume) ? ledger.deleted.at(volume) : -1;
     if (backup != nullptr && deleted < backup->time) return backed_up_data(copy, *backup, "is on no node");
@@ -121,7 +121,7 @@ std::optional<Obstacle> awaited_data(const VolumeView& view, const VolumeCopy& l
   const AppBackup* backup = view.backup_for(lost);
   if (backup == nullptr) return std::nullopt;
   return backed_up_data(lost, *backup,
-                        (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.instance);
+                        (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.place.name);
 }
 
 void add_missing_data(std::optional<Obstacle>& all, const Obstacle& more) {

@@ -22,49 +22,50 @@ void note_loss(const VolumeView& view, VolumeCopy& copy, std::string sentence) {
 }
 
 // Only a service without terrace's hold has a task where the ledger has no copy for it.
-void note_stray_task(const VolumeView& view, const VolumeUser& user, const std::string& instance, bool is_held,
+void note_stray_task(const VolumeView& view, const VolumeUser& user, const Place& place, bool is_held,
                      VolumeLedger& ledger) {
-  const std::vector<std::string> places = places_of(user, ledger);
-  if (std::ranges::count(places, instance) > 0) return;
+  const std::vector<Place> places = places_of(user, ledger);
+  if (std::ranges::count(places, place) > 0) return;
   for (const std::string& volume : user.volumes) {
-    const VolumeCopy* there = copy_on(ledger, volume, instance);
+    const VolumeCopy* there = copy_on(ledger, volume, place);
     if (is_held && there != nullptr && !there->is_found) continue;
-    VolumeCopy& copy = adopt_copy(ledger, user.app, volume, instance);
+    VolumeCopy& copy = adopt_copy(ledger, user.app, volume, place);
     if (places.size() < user.wanted_nodes()) {
       copy.services[user.name] = user.wanted_nodes();
     } else {
-      note_loss(view, copy,
-                fmt::format("{} of {} has run on {} with another copy of {}.", user.name, user.app, instance, volume));
+      note_loss(
+          view, copy,
+          fmt::format("{} of {} has run on {} with another copy of {}.", user.name, user.app, place.name, volume));
     }
   }
 }
 
 // Returns the volumes that running tasks have open.
-NodeVolumes follow_tasks(const VolumeView& view, VolumeLedger& ledger) {
+PlacedVolumes follow_tasks(const VolumeView& view, VolumeLedger& ledger) {
   std::map<std::string, VolumeUsers> users;
   for (const auto& [app, record] : view.records) users[app] = users_in(view.docker.services, app);
   std::map<std::string, const Service*> services;
   for (const Service& service : view.docker.services) services[service.id] = &service;
   std::map<std::string, std::string> instances = instances_by_node(view.docker.nodes);
-  std::map<std::pair<std::string, std::string>, int64_t> last_use;  // by instance and volume
-  NodeVolumes open;
+  std::map<std::pair<Place, std::string>, int64_t> last_use;  // by place and volume
+  PlacedVolumes open;
   for (const SwarmTask& task : view.docker.tasks) {
     if (task.spec.mounts.empty() || task.state < TaskState::kStarting || task.state == TaskState::kRejected) continue;
-    const std::string& instance = instances[task.node_id];
-    if (instance.empty()) continue;
+    const Place place(instances[task.node_id]);
+    if (place == Place()) continue;
     for (const std::string& volume : task.spec.volumes) {
-      int64_t& time = last_use[{instance, volume}];
+      int64_t& time = last_use[{place, volume}];
       time = std::max(time, task.should_run() ? view.now + 1 : whole_seconds(task.status_time));
-      if (task.should_run()) open[instance].insert(volume);
+      if (task.should_run()) open[place].insert(volume);
     }
     const Service* service = services[task.service_id];
     const VolumeUser* user = service == nullptr ? nullptr : find_user(users[service->app], service->name);
     if (user != nullptr && task.should_run() && task.spec.volumes == service->task.volumes &&
-        !view.gone.contains(instance))
-      note_stray_task(view, *user, instance, label_number(service->labels, kHeldLabel) > 0, ledger);
+        !view.reach(place).is_gone())
+      note_stray_task(view, *user, place, label_number(service->labels, kHeldLabel) > 0, ledger);
   }
   for (VolumeCopy& copy : ledger.copies) {
-    if (copy.is_empty && copy.is_live() && last_use[{copy.instance, copy.name}] > copy.since) copy.is_empty = false;
+    if (copy.is_empty && copy.is_live() && last_use[{copy.place, copy.name}] > copy.since) copy.is_empty = false;
   }
   return open;
 }
@@ -82,7 +83,7 @@ void compare_copy(const VolumeView& view, VolumeCopy& copy, const NodeVolume* re
     if (std::exchange(copy.is_missing, false)) copy.state = CopyState::kUnused;
     if (is_same) return;
     std::string loss = fmt::format("{} of {} was removed from {}, and created again without its data.", copy.name,
-                                   copy.app, copy.instance);
+                                   copy.app, copy.place.name);
     // Later backups have the new volume.
     if (const AppBackup* backup = view.backup_for(copy))
       loss +=
@@ -93,7 +94,7 @@ void compare_copy(const VolumeView& view, VolumeCopy& copy, const NodeVolume* re
   }
 }
 
-void compare_inventories(const VolumeView& view, NodeVolumes open, VolumeLedger& ledger) {
+void compare_inventories(const VolumeView& view, PlacedVolumes open, VolumeLedger& ledger) {
   std::set<std::string> disposable;  // a volume keeps the labels that it was created with
   for (const Service& service : view.docker.services) {
     for (const Mount& mount : service.task.mounts) {
@@ -104,40 +105,42 @@ void compare_inventories(const VolumeView& view, NodeVolumes open, VolumeLedger&
     for (const std::string& volume : service.task.volumes) disposable.erase(volume);
   }
   const auto real_of = [&](const VolumeCopy& copy) -> const NodeVolume* {
-    const VolumeInventory& inventory = *view.inventory_of(copy.instance);
+    const VolumeInventory& inventory = *view.inventory_of(copy.place);
     return inventory.contains(copy.name) ? &inventory.at(copy.name) : nullptr;
   };
   std::erase_if(ledger.copies, [&](const VolumeCopy& copy) {
     if (disposable.contains(copy.name) && view.is_settled(copy.app)) return true;
-    if (view.inventory_of(copy.instance) == nullptr) return false;
+    if (view.inventory_of(copy.place) == nullptr) return false;
     const bool has_files = real_of(copy) != nullptr && !real_of(copy)->is_empty;
     const bool is_erased = copy.state == CopyState::kObsolete && copy.is_empty;
     return copy.is_found ? !has_files : is_erased && has_files && view.now - copy.since >= kInventoryDelaySeconds;
   });
-  NodeVolumes known;
+  PlacedVolumes known;
   for (VolumeCopy& copy : ledger.copies) {
-    known[copy.instance].insert(copy.name);
-    if (view.inventory_of(copy.instance) != nullptr && !copy.is_found && (copy.is_live() || copy.is_missing))
-      compare_copy(view, copy, real_of(copy), open[copy.instance].contains(copy.name));
+    known[copy.place].insert(copy.name);
+    if (view.inventory_of(copy.place) != nullptr && !copy.is_found && (copy.is_live() || copy.is_missing))
+      compare_copy(view, copy, real_of(copy), open[copy.place].contains(copy.name));
   }
   for (const auto& [instance, report] : view.reports) {
-    if (!report.inventory || !view.is_ready(instance) || !view.policy.keep_unused_copies) continue;
+    const Place place(instance);
+    if (!report.inventory || !view.reach(place).is_ready() || !view.policy.keep_unused_copies) continue;
     for (const auto& [name, real] : *report.inventory) {
-      if (real.is_empty || known[instance].contains(name) || disposable.contains(name)) continue;
+      if (real.is_empty || known[place].contains(name) || disposable.contains(name)) continue;
       if (ledger.copies.size() < kMaxFoundCopies)
-        ledger.copies.push_back({.app = real.app, .name = name, .instance = instance, .is_found = true});
+        ledger.copies.push_back({.app = real.app, .name = name, .place = place, .is_found = true});
     }
   }
 }
 
 void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
   std::erase_if(ledger.copies, [&](const VolumeCopy& copy) {
-    return view.gone.contains(copy.instance) && (copy.is_found || !(copy.may_have_data() || copy.is_lost()));
+    return view.reach(copy.place).is_gone() && (copy.is_found || !(copy.may_have_data() || copy.is_lost()));
   });
   for (VolumeCopy& copy : ledger.copies) {
+    const Reach reach = view.reach(copy.place);
     // An instance may only have been missing from its group.
-    if (copy.is_lost() && !copy.is_missing && view.is_ready(copy.instance)) copy.state = CopyState::kUnused;
-    if (!view.gone.contains(copy.instance)) continue;
+    if (copy.is_lost() && !copy.is_missing && reach.is_ready()) copy.state = CopyState::kUnused;
+    if (!reach.is_gone()) continue;
     copy.state = CopyState::kLost;
     copy.is_missing = false;
   }
@@ -149,7 +152,7 @@ void keep_predecessors(const std::string& app, VolumeLedger& ledger) {
     if (copy.app != app || copy.state != CopyState::kObsolete || copy.is_empty) continue;
     const auto is_successor = [&](const VolumeCopy& other) { return other.is_lost() && other.id == copy.id; };
     if (std::ranges::any_of(ledger.copies, is_successor))
-      copy = {.app = app, .name = copy.name, .instance = copy.instance, .is_found = true};
+      copy = {.app = app, .name = copy.name, .place = copy.place, .is_found = true};
   }
 }
 
@@ -179,13 +182,13 @@ void forget_needless_copies(const VolumeView& view, const VolumeUsers& users, co
   for (VolumeCopy& copy : ledger.copies) {
     if (!copy.belongs_to(app) || (mounted.contains(copy.name) && !copy.services.empty())) continue;
     const bool has_other_owner = std::ranges::any_of(ledger.copies, [&](const VolumeCopy& other) {
-      return other.name == copy.name && other.instance == copy.instance && other.app != app && other.is_live() &&
+      return other.name == copy.name && other.place == copy.place && other.app != app && other.is_live() &&
              (other.state == CopyState::kInUse || (&other < &copy && !other.is_empty));
     });
     const bool is_forgone = copy.is_lost() && !copy.is_missing && copy.services.empty() && copy.number > 1;
     if (has_other_owner || is_forgone || !view.policy.keep_unused_copies) {
       needless.insert(copy.id);
-    } else if (copy.is_empty && copy.is_live() && view.is_ready(copy.instance)) {
+    } else if (copy.is_empty && copy.is_live() && view.reach(copy.place).is_ready()) {
       make_obsolete(copy, 0);
     }
   }
@@ -206,15 +209,14 @@ void follow_fills(const DataBook& book, VolumeLedger& ledger) {
       for (const std::string& volume : step.volumes) {
         // Until the claim has passed, any files there are somebody else's.
         const bool is_claimed = i < job.next;
-        VolumeCopy* copy = copy_on(ledger, volume, step.instance);
+        VolumeCopy* copy = copy_on(ledger, volume, step.place);
         if (copy == nullptr || (copy->is_found && is_claimed))
           copy = &put_copy(
-              ledger,
-              {.app = "", .name = volume, .instance = step.instance, .state = CopyState::kFilling, .is_empty = true});
+              ledger, {.app = "", .name = volume, .place = step.place, .state = CopyState::kFilling, .is_empty = true});
         if (!copy->is_leftover()) continue;
         *copy = {.app = job.request.app,
                  .name = volume,
-                 .instance = step.instance,
+                 .place = step.place,
                  .state = CopyState::kFilling,
                  .is_empty = copy->is_empty && !is_claimed};
       }

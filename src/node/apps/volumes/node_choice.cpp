@@ -53,9 +53,9 @@ std::map<std::string, NodeUse> use_next_to(const VolumeView& view, const VolumeL
   std::map<std::string, NodeUse> use = use_by_others(view.docker, need.neighbors);
   for (const VolumeUser& user : need.neighbors) {
     if (find_user(need.users, user.name) != nullptr) continue;
-    const std::vector<std::string> places = places_of(user, ledger);
-    for (const std::string& instance : places)
-      use[instance].add(user.reserved, user.replicas / places.size(), user.ports);
+    const std::vector<Place> places = places_of(user, ledger);
+    for (const Place& place : places)
+      use[view.reach(place).instance].add(user.reserved, user.replicas / places.size(), user.ports);
   }
   return use;
 }
@@ -90,7 +90,7 @@ std::string misfit(const SwarmNode& node, const NodeNeed& need, const NodeUse& t
   for (const VolumeUser& user : need.users) {
     if (!satisfies(node, user.constraints)) return "does not meet the constraints of " + user.name;
   }
-  if (need.forbidden.contains(node.instance)) return need.forbidden.at(node.instance);
+  if (const Place place(node.instance); need.forbidden.contains(place)) return need.forbidden.at(place);
   const NodeUse needed = use_of(need.users);
   Resources free = node.size;
   free -= taken.reserved;
@@ -106,29 +106,30 @@ std::string misfit(const SwarmNode& node, const NodeNeed& need, const NodeUse& t
 
 }  // namespace
 
-Result<std::string, NoNode> choose_node(const VolumeView& view, const VolumeLedger& ledger, const NodeNeed& need) {
+Result<Place, NoNode> choose_node(const VolumeView& view, const VolumeLedger& ledger, const NodeNeed& need) {
   std::map<std::string, NodeUse> use = use_next_to(view, ledger, need);
-  std::map<std::string, size_t> copies;
-  for (const VolumeCopy& copy : ledger.copies) copies[copy.instance] += copy.is_live() ? 1 : 0;
-  std::set<std::tuple<bool, bool, bool, size_t, int64_t, std::string>> choices;
+  std::map<Place, size_t> copies;
+  for (const VolumeCopy& copy : ledger.copies) copies[copy.place] += copy.is_live() ? 1 : 0;
+  std::set<std::tuple<bool, bool, bool, size_t, int64_t, Place>> choices;
   std::vector<std::string> reasons;
   NoNode none;
   for (const SwarmNode& node : view.docker.nodes) {
     const std::string& instance = node.instance;
-    if (instance.empty() || node.role == "etcd" || view.gone.contains(instance)) continue;
+    const Place place(instance);
+    if (instance.empty() || node.role == "etcd" || view.reach(place).is_gone()) continue;
     if (!need.only.empty() && instance != need.only) continue;
     const std::optional<Space> disk = disk_of(view, instance);
     const std::string why = misfit(node, need, use[instance], disk);
     if (why.empty() && node.is_schedulable()) {
       const uint64_t free = disk ? free_bytes(*disk) - need.bytes : 0;
       choices.emplace(need.avoided.contains(instance), node.role != "worker", disk && free < disk->size / 5,
-                      copies[instance], -static_cast<int64_t>(free), instance);
+                      copies[place], -static_cast<int64_t>(free), place);
       continue;
     }
     none.may_pass = none.may_pass || why.empty();
     if (reasons.size() < kMaxNodesNamed) reasons.push_back(instance + " " + (why.empty() ? "is not ready" : why));
   }
-  if (!choices.empty()) return std::get<std::string>(*choices.begin());
+  if (!choices.empty()) return std::get<Place>(*choices.begin());
   if (reasons.empty())
     reasons.push_back(need.only.empty() ? "the swarm has no worker" : need.only + " is no worker of the swarm");
   none.why = fmt::format("{}", fmt::join(reasons, "; "));
@@ -138,17 +139,17 @@ Result<std::string, NoNode> choose_node(const VolumeView& view, const VolumeLedg
   return Failure{std::move(none)};
 }
 
-std::optional<uint64_t> free_disk_bytes(const VolumeView& view, const std::string& instance) {
-  const std::optional<Space> disk = disk_of(view, instance);
+std::optional<uint64_t> free_disk_bytes(const VolumeView& view, const Place& place) {
+  const std::optional<Space> disk = disk_of(view, view.reach(place).instance);
   return disk ? std::optional(free_bytes(*disk)) : std::nullopt;
 }
 
-uint64_t room_for(const VolumeView& view, const VolumeUser& user, const std::string& instance) {
+uint64_t room_for(const VolumeView& view, const VolumeUser& user, const Place& place) {
   uint64_t room = std::min(user.per_node, user.replicas);
-  const SwarmNode* node = view.node_of(instance);
+  const SwarmNode* node = view.reach(place).node;
   if (node == nullptr) return room;
   Resources free = node->size;
-  free -= use_by_others(view.docker, {user})[instance].reserved;
+  free -= use_by_others(view.docker, {user})[node->instance].reserved;
   for (const auto amount : {&Resources::cpu, &Resources::memory}) {
     if (user.reserved.*amount > 0)
       room = std::min(room, static_cast<uint64_t>(std::max<int64_t>(free.*amount / user.reserved.*amount, 1)));

@@ -28,17 +28,17 @@ void find_disposable_copies(const VolumeView& view, const PlacementRequest& requ
       if (mount.type != Mount::kVolume || mount.holds_data || !wanted.contains(name) ||
           std::ranges::count(ledger.copies, name, &VolumeCopy::name) > 0)
         continue;
-      std::string place;
+      Place place;
       for (const SwarmTask& task : view.docker.tasks) {
-        if (task.service_id == service->id && task.is_running()) place = instances[task.node_id];
+        if (task.service_id == service->id && task.is_running()) place = Place(instances[task.node_id]);
       }
       // A node lists only a copy from before the label.
       for (const auto& [node, instance] : instances) {
-        const VolumeInventory* inventory = view.inventory_of(instance);
-        if (inventory != nullptr && inventory->contains(name) && !inventory->at(name).is_empty) place = instance;
+        const VolumeInventory* inventory = view.inventory_of(Place(instance));
+        if (inventory != nullptr && inventory->contains(name) && !inventory->at(name).is_empty) place = Place(instance);
       }
-      if (!place.empty() && !view.gone.contains(place))
-        ledger.copies.push_back({.app = request.app, .name = name, .instance = place, .is_found = true});
+      if (place != Place() && !view.reach(place).is_gone())
+        ledger.copies.push_back({.app = request.app, .name = name, .place = place, .is_found = true});
     }
   }
 }

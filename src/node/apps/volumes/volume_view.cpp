@@ -8,6 +8,26 @@
 
 namespace terrace::node {
 
+namespace {
+
+const SwarmNode* listed_node(const DockerView& docker, const std::string& instance) {
+  const SwarmNode* found = nullptr;
+  // A node that has joined again is listed twice for a while.
+  for (const SwarmNode& node : docker.nodes) {
+    if (node.instance == instance && (found == nullptr || node.is_schedulable())) found = &node;
+  }
+  return found;
+}
+
+}  // namespace
+
+Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone) {
+  const std::string& instance = place.name;
+  if (gone.contains(instance)) return {Reach::kNoneForGood, instance, nullptr};
+  const SwarmNode* node = listed_node(docker, instance);
+  return {node != nullptr && node->is_schedulable() ? Reach::kOneNode : Reach::kNoneForNow, instance, node};
+}
+
 bool VolumeView::is_deployed(const std::string& app) const {
   if (!records.contains(app) || records.at(app).phase == AppPhase::kRemoving) return false;
   return records.at(app).phase != AppPhase::kFailed || !services_of(app).empty();
@@ -30,28 +50,18 @@ std::vector<const Service*> VolumeView::services_of(const std::string& app) cons
 }
 
 const SwarmNode* VolumeView::node_of(const std::string& instance) const {
-  const SwarmNode* found = nullptr;
-  // A node that has joined again is listed twice for a while.
-  for (const SwarmNode& node : docker.nodes) {
-    if (node.instance == instance && (found == nullptr || node.is_schedulable())) found = &node;
-  }
-  return found;
+  return listed_node(docker, instance);
 }
 
-bool VolumeView::is_ready(const std::string& instance) const {
-  const SwarmNode* node = node_of(instance);
-  return node != nullptr && node->is_schedulable();
-}
-
-const VolumeInventory* VolumeView::inventory_of(const std::string& instance) const {
-  const auto report = reports.find(instance);
+const VolumeInventory* VolumeView::inventory_of(const Place& place) const {
+  const auto report = reports.find(reach(place).instance);
   if (report == reports.end()) return nullptr;
   const std::optional<VolumeInventory>& inventory = report->second.inventory;
   return inventory ? &*inventory : nullptr;
 }
 
-std::optional<uint64_t> VolumeView::bytes_of(const std::string& volume, const std::string& instance) const {
-  const auto report = reports.find(instance);
+std::optional<uint64_t> VolumeView::bytes_of(const std::string& volume, const Place& place) const {
+  const auto report = reports.find(reach(place).instance);
   if (report == reports.end() || !report->second.volumes.contains(volume)) return std::nullopt;
   return report->second.volumes.at(volume);
 }

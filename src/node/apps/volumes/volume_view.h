@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,6 +14,24 @@
 #include "records/backups.h"
 
 namespace terrace::node {
+
+// Which node can reach a place.
+struct Reach {
+  enum Kind : uint8_t {
+    kOneNode,      // which takes tasks
+    kNoneForNow,   // also if that is all that is known
+    kNoneForGood,  // its data is lost
+  };
+  Kind kind;
+  std::string instance;   // that has the place, or had it last
+  const SwarmNode* node;  // of that instance, in whatever state; null if the swarm has none, and if it is gone
+
+  bool is_ready() const { return kind == kOneNode; }
+  bool is_gone() const { return kind == kNoneForGood; }
+};
+
+// `gone` are the instances that will not return.
+Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone = {});
 
 struct VolumeView {
   int64_t now;  // seconds since 1970
@@ -28,12 +47,12 @@ struct VolumeView {
   std::string request_of(const std::string& app) const;
   std::vector<const Service*> services_of(const std::string& app) const;
 
+  Reach reach(const Place& place) const { return reach_of(place, docker, gone); }
   // Returns null if the swarm has no such node.
   const SwarmNode* node_of(const std::string& instance) const;
-  bool is_ready(const std::string& instance) const;
-  // Returns null unless the instance reports its volumes.
-  const VolumeInventory* inventory_of(const std::string& instance) const;
-  std::optional<uint64_t> bytes_of(const std::string& volume, const std::string& instance) const;
+  // Returns null unless a node reports the volumes of that place.
+  const VolumeInventory* inventory_of(const Place& place) const;
+  std::optional<uint64_t> bytes_of(const std::string& volume, const Place& place) const;
 
   // Returns the newest backup that a restore could fill the copy from, or null.
   const AppBackup* backup_for(const VolumeCopy& copy) const;

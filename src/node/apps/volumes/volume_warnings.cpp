@@ -22,7 +22,7 @@ void explain_obstacle(ServiceView& service, const VolumeLedger& ledger, const st
   if (is_missing) advice += fmt::format(R"( To go on without it, run "{}".)", create_command(app, obstacle.volumes));
   for (const VolumeCopy& copy : ledger.copies) {
     if (is_missing && copy.is_found && obstacle.volumes.contains(copy.name))
-      advice += fmt::format(" The tasks then get the copy of {} that is still on {}.", copy.name, copy.instance);
+      advice += fmt::format(" The tasks then get the copy of {} that is still on {}.", copy.name, copy.place.name);
   }
   service.warnings[code] =
       fmt::format("Tasks of {} wait, because {}.{}", fmt::join(obstacle.services, ", "), obstacle.why, advice);
@@ -35,8 +35,8 @@ void explain_split(ServiceView& service, const VolumeLedger& ledger, const std::
   std::vector<std::string> places, commands;
   for (const VolumeCopy* copy : copies_of(ledger, app, volume)) {
     if (copy->services.empty()) continue;
-    places.push_back(fmt::format("{} on {}", fmt::join(services_of(*copy), " and "), copy->instance));
-    commands.push_back(fmt::format("\"terrace apps volumes delete -node={} {}\"", copy->instance, volume));
+    places.push_back(fmt::format("{} on {}", fmt::join(services_of(*copy), " and "), copy->place.name));
+    commands.push_back(fmt::format("\"terrace apps volumes delete -node={} {}\"", copy->place.name, volume));
   }
   service.warnings[warning_code::kVolumeSplit] = fmt::format(
       "These services have different copies of {}: {}. Take a backup, and delete the copy that you don't need, with "
@@ -55,12 +55,12 @@ void explain_copies(ServiceView& service, const VolumeUser& user, const VolumeVi
         service.volume_loss += (service.volume_loss.empty() ? "" : " ") + copy->loss;
       if (!waits || !copy->services.contains(user.name)) continue;
       if (copy->is_lost()) {
-        service.why = fmt::format("waiting for {}, which was on {} and is lost", volume, copy->instance);
-      } else if (!view.is_ready(copy->instance)) {
+        service.why = fmt::format("waiting for {}, which was on {} and is lost", volume, copy->place.name);
+      } else if (!view.reach(copy->place).is_ready()) {
         service.why = fmt::format(
             "waiting for the node {0}, which has {1}. To give up that node and its data, run "
             "\"terrace autorepair replace {0}\"",
-            copy->instance, fmt::join(user.volumes, ", "));
+            view.reach(copy->place).instance, fmt::join(user.volumes, ", "));
       }
     }
   }
