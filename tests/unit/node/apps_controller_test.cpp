@@ -445,11 +445,13 @@ TEST_F(AppsController, DeployerStopsIfAnotherLeaderWroteTheRecord) {
   refresh_after(seconds(0));
   RecordStore other = record_store();
   ASSERT_TRUE(loop_.run(other.refresh()).ok());
-  ASSERT_TRUE(loop_.run(other.write("shop", AppRecord{"theirs"})).ok());
+  AppRecord theirs;
+  theirs.request = "theirs";
+  ASSERT_TRUE(loop_.run(other.write("shop", theirs)).ok());
   EXPECT_FALSE(loop_.run(deployer_.reconcile(nullptr, {}, {})).ok());
   loop_.run(settle());
   EXPECT_THAT(fake_.deployed, IsEmpty());
-  EXPECT_EQ(stored_record("shop"), AppRecord{"theirs"});
+  EXPECT_EQ(stored_record("shop"), theirs);
 }
 
 TEST_F(AppsController, RecordsAreTakenOverOnceAndThenEtcdDoesNotCount) {
