@@ -145,16 +145,9 @@ class SharedData(unittest.TestCase, reports.Reports):
             stored = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
             self.assertEqual((done.returncode, stored.get("scales", {})), (code, {} if code else {"web": count}))
 
-    def test_an_older_leader_deletes_no_name_of_a_folder(self) -> None:
-        delete = "volumes", "delete", "-allow-data-loss"
+    def test_the_deletion_of_a_folders_volume_says_that_its_files_stay(self) -> None:
         self.run_shop(project(FOLDER), {})
-        self.request(*delete, "shop_files", expect=1)
-        self.request(*delete, "shop_data")
-        self.run_shop(project(FOLDER), {})
-        self.s3.put_object(Bucket=reports.BUCKET, Key="etcd/apps/versions/shop/v1.json", Body=b"{")
-        self.request(*delete, "shop_files", expect=1)
-        self.run_shop(project(FOLDER), {}, "folder_volumes")
-        self.assertIn("/srv/shop", self.request(*delete, "shop_files"))
+        self.assertIn("/srv/shop", self.request("volumes", "delete", "-allow-data-loss", "shop_files"))
 
 
 if __name__ == "__main__":

@@ -124,7 +124,7 @@ class Volumes(cluster.AppliedCase):
             self.s3.delete_object(Bucket=BUCKET, Key=key)
         self.assertEqual(self.workers(), [self.worker])
 
-    def test_an_older_agent_does_not_say_where_volumes_are(self) -> None:
+    def test_a_report_may_not_say_where_volumes_are(self) -> None:
         compose = base64.b64encode(b"services: {db: {image: a, volumes: ['data:/data']}}\nvolumes: {data: }\n")
         self.put("apps/versions/shop/v1.json", files={"compose.yaml": compose.decode()})
         shop = {"name": "shop", "version": "v1", "state": "running"}
