@@ -55,9 +55,9 @@ const Mutation kMutations[] = {
        only_replacements(chaos);
        chaos.departures = true;
      },
-     1},
+     6},
     {"a manager continues alone although the others can return",
-     [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 11},
+     [](SwarmPolicy& policy) { policy.wait_for_managers = false; }, lost_managers, 13},
     {"the generation stays when a manager continues alone",
      [](SwarmPolicy& policy) { policy.raise_generation_first = false; },
      [](SwarmChaos& chaos) {
@@ -65,7 +65,7 @@ const Mutation kMutations[] = {
        chaos.managers = 5;
        chaos.disasters = chaos.power_cuts = true;
      },
-     1},
+     14},
     {"etcd forgets which manager continues alone before the force",
      [](SwarmPolicy& policy) { policy.form_until_forced = false; },
      [](SwarmChaos& chaos) {
@@ -73,7 +73,7 @@ const Mutation kMutations[] = {
        chaos.disasters = chaos.agent_crashes = true;
        chaos.crash_chance = 0.01;
      },
-     95},
+     112},
     {"an entry is removed at once when it has no owner", [](SwarmPolicy& policy) { policy.wait_for_owners = false; },
      [](SwarmChaos& chaos) {
        only_replacements(chaos);
@@ -82,20 +82,20 @@ const Mutation kMutations[] = {
        chaos.crash_chance = 0.01;
        chaos.calm = std::chrono::minutes(5);  // given more time, a removed node rejoins
      },
-     9},
+     11},
     {"an orphaned node is not notified", [](SwarmPolicy& policy) { policy.notify_orphans = false; },
      [](SwarmChaos& chaos) {
        chaos = SwarmChaos{};
        chaos.removed_entries = true;
      },
-     6},
-    {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 6},
+     7},
+    {"managers are counted by their role", [](SwarmPolicy& policy) { policy.count_members = false; }, lost_managers, 9},
     {"the quorum is not checked before a manager is demoted", [](SwarmPolicy& policy) { policy.keep_quorum = false; },
      [](SwarmChaos& chaos) {
        lost_managers(chaos);
        chaos.departures = true;
      },
-     17},
+     32},
     {"a node is promoted at the address of a dead manager",
      [](SwarmPolicy& policy) { policy.one_manager_an_address = false; },
      [](SwarmChaos& chaos) {
@@ -105,7 +105,7 @@ const Mutation kMutations[] = {
      },
      1},
     {"a node whose managers are all gone waits for them", [](SwarmPolicy& policy) { policy.leave_when_lost = false; },
-     lost_managers, 21},
+     lost_managers, 41},
 };
 
 using terrace::node::VolumePolicy;
@@ -119,9 +119,9 @@ void only_reboots(SwarmChaos& chaos) {
 
 const terrace::simulation::Mutation<VolumePolicy, SwarmChaos> kVolumeMutations[] = {
     {"a worker with a volume may be spare", [](VolumePolicy& policy) { policy.keep_on_scale_in = false; },
-     [](SwarmChaos& chaos) { chaos = SwarmChaos{}; }, 30},
+     [](SwarmChaos& chaos) { chaos = SwarmChaos{}; }, 55},
     {"a service with a volume is rebalanced", [](VolumePolicy& policy) { policy.keep_on_rebalance = false; },
-     only_reboots, 8},
+     only_reboots, 9},
     {"a task is not held with its volume", [](VolumePolicy& policy) { policy.hold_tasks = false; }, only_reboots, 2},
     {"an instance that a listing lacks is gone with its volume",
      [](VolumePolicy& policy) { policy.unlisted_timeout = {}; },
