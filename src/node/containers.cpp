@@ -3,10 +3,11 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
-#include "node/apps/output/output_server.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 #include "node/swarm/task_database.h"
+#include "node/worker/output_server.h"
+#include "node/worker/request_log_server.h"
 
 namespace terrace::node {
 

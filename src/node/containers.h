@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "aws/client.h"
-#include "node/apps/data/writer_pause.h"
 #include "node/apps/leader_terms.h"
 #include "node/apps/placement/handover.h"
 #include "node/exporter.h"
@@ -25,6 +24,7 @@
 #include "node/swarm/swarm_agent.h"
 #include "node/updates/reboot_trial.h"
 #include "node/worker/worker_reporter.h"
+#include "node/worker/writer_pause.h"
 
 namespace terrace::node {
 

@@ -5,8 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
-#include "node/apps/output/output_server.h"
-#include "node/apps/request_logs.h"
+#include "node/apps/tasks/tickets.h"
 #include "node/etcd/effects.h"
 #include "node/updates/container_probes.h"
 

@@ -41,6 +41,8 @@ def subfolder_violation(path, target):
         return f'src/{path} includes "{target}": add the new sub-folder to SUBFOLDERS and docs/architecture.md'
     if order.index(other) > order.index(own):
         return f'src/{path} includes "{target}", which is in a sub-folder above its own'
+    if own == "worker" and other.startswith("apps") and other != "apps/tasks":
+        return f'src/{path} includes "{target}": what workers and the leader share belongs in node/apps/tasks'
     return None
 
 
@@ -117,6 +119,12 @@ class SelfTest(unittest.TestCase):
         self.assertEqual(count("node/runtime/settings.h", "node/etcd/agent.h"), 1)
         self.assertEqual(count("node/apps/logs.cpp", "node/program.h"), 1)
         self.assertEqual(count("node/misc/x.cpp", "node/runtime/settings.h"), 1)
+
+    def test_workers_and_the_leader_share_only_tasks(self):
+        for path, target, count in (("node/worker/port_check.h", "node/apps/tasks/closed_ports.h", 0),
+                                    ("node/worker/port_check.h", "node/apps/state/report.h", 1),
+                                    ("node/apps/publisher.h", "node/worker/port_check.h", 1)):
+            self.assertEqual(len(violations({path: f'#include "{target}"\n'}, {"node": []})), count)
 
     def test_only_the_agent_includes_its_applications(self):
         allowed = {"node": [], "cluster": ["node"], "cli": ["cluster"]}

@@ -1,5 +1,4 @@
-// Collects the proxies' lines on public requests. Any container can reach a worker's port, but not etcd. So the swarm
-// leader stores its LogRequest in etcd under a random name, and asks each worker for the lines of that name.
+// Collects the proxies' lines on public requests from the workers. Runs on the swarm leader.
 #pragma once
 
 #include <functional>
@@ -10,19 +9,10 @@
 #include "base/random.h"
 #include "node/apps/tasks/tasks.h"
 #include "node/etcd/etcd_client.h"
-#include "node/runtime/http_server.h"
-#include "node/swarm/docker_engine.h"
 #include "records/logs.h"
 
 namespace terrace::node {
 
-inline constexpr const char* kRequestLogsPath = "/requests";
-
-// The worker's side.
-Task<Page> serve_request_logs(DockerEngine& docker, EtcdClient& etcd, std::vector<std::string> endpoints,
-                              std::string instance, PageRequest asked);
-
-// The swarm leader's side.
 class RequestLogs {
  public:
   RequestLogs(Loop& loop, Network& network, Random& random, EtcdClient& etcd, std::string endpoint)

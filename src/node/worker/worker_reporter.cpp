@@ -2,7 +2,7 @@
 
 #include "base/json_fields.h"
 #include "docker/labels.h"
-#include "node/apps/announcement.h"
+#include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {

@@ -10,13 +10,13 @@
 #include "base/loop.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/worker_report.h"
-#include "node/apps/volumes/inventory.h"
 #include "node/boot/disks.h"
 #include "node/etcd/etcd_client.h"
 #include "node/proxy/proxy.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
 #include "node/worker/exit_watch.h"
+#include "node/worker/inventory.h"
 #include "node/worker/port_check.h"
 
 namespace terrace::node {

@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "base/descriptor.h"
-#include "node/apps/output/output_file.h"
 #include "node/apps/output/output_relay.h"
 #include "node/apps/runs/run_services.h"
+#include "node/worker/output_file.h"
 
 namespace terrace::node {
 namespace output_test {

@@ -16,10 +16,10 @@
 #include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
-#include "node/apps/volumes/inventory.h"
 #include "node/apps/volumes/ledger.h"
 #include "node/apps/volumes/rollout.h"
 #include "node/apps/volumes/volume_warnings.h"
+#include "node/worker/inventory.h"
 
 namespace terrace::node::volume_ledger_test {
 

@@ -1,5 +1,5 @@
 // Pauses three writers for a backup, while Docker refuses one of its requests.
-#include "node/apps/data/writer_pause.h"
+#include "node/worker/writer_pause.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -15,7 +15,6 @@
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/step_rules.h"
-#include "node/apps/data/writer_pause.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/volumes/holds.h"
 #include "node/runtime/image_sources.h"

@@ -8,10 +8,12 @@
 #include "base/loop.h"
 #include "base/random.h"
 #include "docker/docker_view.h"
-#include "node/apps/output/output_server.h"
 #include "node/apps/state/observed_state.h"
+#include "node/apps/tasks/tickets.h"
+#include "node/etcd/etcd_client.h"
 #include "node/runtime/warn_once.h"
 #include "records/bucket_store.h"
+#include "records/run_output.h"
 
 namespace terrace::node {
 

@@ -6,9 +6,9 @@
 #include "app/versions/defaults.h"
 #include "docker/fields.h"
 #include "docker/labels.h"
-#include "node/apps/output/output_file.h"
 #include "node/apps/runs/unfinished_runs.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/apps/tasks/tickets.h"
 #include "node/apps/tasks/volumes.h"
 
 namespace terrace::node {

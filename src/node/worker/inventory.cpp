@@ -1,4 +1,4 @@
-#include "node/apps/volumes/inventory.h"
+#include "node/worker/inventory.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -8,14 +8,9 @@
 #include <cstdint>
 #include <string>
 
-#include <nlohmann/json.hpp>
-
 #include "records/run_output.h"
 
 namespace terrace::node {
-
-// Returns the options of the driver "local" with which a file has all the output, up to the limit.
-nlohmann::json output_log_options();
 
 // Returns the page at `position`. `has_ended` must be from before the call.
 OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended);

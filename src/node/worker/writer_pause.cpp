@@ -1,4 +1,4 @@
-#include "node/apps/data/writer_pause.h"
+#include "node/worker/writer_pause.h"
 
 #include <algorithm>
 #include <map>

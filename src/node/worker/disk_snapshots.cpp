@@ -1,4 +1,4 @@
-#include "node/apps/data/disk_snapshots.h"
+#include "node/worker/disk_snapshots.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "node/apps/output/output_server.h"
+#include "node/worker/output_server.h"
 
 #include <fmt/format.h>
 
@@ -6,8 +6,7 @@
 #include "base/encoding.h"
 #include "base/file_system.h"
 #include "base/json_fields.h"
-#include "node/apps/output/output_file.h"
-#include "records/fields.h"
+#include "node/worker/output_file.h"
 
 namespace terrace::node {
 
@@ -43,11 +42,6 @@ OutputPage page_of_container(const nlohmann::json& container, const Clock& clock
 }
 
 }  // namespace
-
-void describe(Fields& fields, OutputTicket& ticket) {
-  fields.required("container", ticket.container);
-  fields.required("position", ticket.position);
-}
 
 Task<OutputPage> container_output(DockerEngine& docker, const Clock& clock, std::string root, OutputTicket ticket) {
   const std::string path = "/containers/" + percent_encode(ticket.container) + "/json";

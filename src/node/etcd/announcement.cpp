@@ -1,4 +1,4 @@
-#include "node/apps/announcement.h"
+#include "node/etcd/announcement.h"
 
 namespace terrace::node {
 

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "base/loop.h"
-#include "node/apps/data/disk_snapshots.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
+#include "node/worker/disk_snapshots.h"
 
 namespace terrace::node {
 

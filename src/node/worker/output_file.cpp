@@ -1,4 +1,4 @@
-#include "node/apps/output/output_file.h"
+#include "node/worker/output_file.h"
 
 #include <sys/statvfs.h>
 
@@ -144,10 +144,6 @@ OutputPage read_output_page(const Descriptor& file, uint64_t position, bool has_
 }  // namespace
 
 // The second file only shows that the first was full. Each option overrides the node's default.
-nlohmann::json output_log_options() {
-  return {{"max-size", "1g"}, {"max-file", "2"}, {"compress", "false"}, {"mode", "blocking"}};
-}
-
 OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended) {
   const Descriptor file = open_file(path, O_RDONLY);
   const int error = errno;

@@ -1,0 +1,33 @@
+// How the swarm leader asks a node for logs and output. Any container can reach the node's port, but not etcd. So the
+// leader stores what it asks for in etcd, under a random name, and sends only that name.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "records/fields.h"
+
+namespace terrace::node {
+
+inline constexpr const char* kRequestLogsPath = "/requests";
+inline constexpr const char* kLogTickets = "terrace/log-requests/";  // in etcd, followed by the name; a LogRequest
+inline constexpr const char* kOutputPath = "/output";
+inline constexpr const char* kOutputTickets = "terrace/output-requests/";  // in etcd, followed by the name
+
+struct OutputTicket {
+  std::string container;
+  uint64_t position = 0;
+};
+inline void describe(Fields& fields, OutputTicket& ticket) {
+  fields.required("container", ticket.container);
+  fields.required("position", ticket.position);
+}
+
+// Returns the options of the driver "local" with which a file has all the output, up to the limit.
+inline nlohmann::json output_log_options() {
+  return {{"max-size", "1g"}, {"max-file", "2"}, {"compress", "false"}, {"mode", "blocking"}};
+}
+
+}  // namespace terrace::node
