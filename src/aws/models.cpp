@@ -39,14 +39,6 @@ const ServiceModel* Models::service(std::string_view service) {
   return result;
 }
 
-std::vector<std::string> built_in_services() {
-  std::vector<std::string> names;
-  for (const EmbeddedFile& file : model_files()) {
-    if (name_of(file) != kPartitions) names.emplace_back(name_of(file));
-  }
-  return names;
-}
-
 std::string built_in_model(std::string_view name) {
   for (const EmbeddedFile& file : model_files()) {
     if (name_of(file) == name) return gzip_decompress(file.content).value();

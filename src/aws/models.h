@@ -28,9 +28,6 @@ class Models {
   std::map<std::string, std::unique_ptr<ServiceModel>, std::less<>> models_;
 };
 
-// Names of the services built in, sorted.
-std::vector<std::string> built_in_services();
-
 // The text of a built-in file ("ec2", "partitions"), unpacked; empty where there is none.
 std::string built_in_model(std::string_view name);
 

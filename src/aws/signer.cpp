@@ -150,7 +150,6 @@ void compute(const SignableRequest& request, const CanonicalHeaders& headers, co
 SignedRequest sign_headers(const SignableRequest& request, const Credentials& credentials,
                            const SigningOptions& options) {
   SignedRequest out;
-  out.query = request.query;
   out.headers = request.headers;
   std::string hash = payload_hash(request, options);
   for (const char* name : {"Authorization", "X-Amz-Date", "X-Amz-Security-Token"}) remove_header(out.headers, name);
@@ -171,37 +170,6 @@ SignedRequest sign_headers(const SignableRequest& request, const Credentials& cr
                                                 ", Signature=" + out.signature);
   out.headers.emplace_back("X-Amz-Date", time);
   if (has_token) out.headers.emplace_back("X-Amz-Security-Token", credentials.session_token);
-  return out;
-}
-
-SignedRequest sign_query(const SignableRequest& request, const Credentials& credentials,
-                         const SigningOptions& options) {
-  SignedRequest out;
-  out.headers = request.headers;
-  std::string hash = payload_hash(request, options);
-  std::string time = basic_time(options.timestamp);
-  Headers to_sign = request.headers;
-  remove_header(to_sign, "X-Amz-Date");
-  if (options.sign_body && find_header(to_sign, "x-amz-content-sha256") == nullptr) {
-    to_sign.emplace_back("x-amz-content-sha256", hash);
-    out.headers.emplace_back("x-amz-content-sha256", hash);
-  }
-  CanonicalHeaders headers = canonical_headers(to_sign);
-  auto add = [&out](std::string_view key, std::string_view value) {
-    if (!out.query.empty()) out.query += '&';
-    out.query += std::string(key) + "=" + percent_encode(value);
-  };
-  out.query = request.query;
-  add("X-Amz-Algorithm", kAlgorithm);
-  add("X-Amz-Credential", credentials.access_key_id + "/" + scope_of(options, time));
-  add("X-Amz-Date", time);
-  add("X-Amz-SignedHeaders", headers.signed_names);
-  add("X-Amz-Expires", std::to_string(options.expires_in.count()));
-  bool has_token = !credentials.session_token.empty();
-  if (has_token && !options.omit_session_token) add("X-Amz-Security-Token", credentials.session_token);
-  compute(request, headers, out.query, hash, credentials, options, out);
-  add("X-Amz-Signature", out.signature);
-  if (has_token && options.omit_session_token) add("X-Amz-Security-Token", credentials.session_token);
   return out;
 }
 

@@ -94,9 +94,6 @@ class SystemFileLock final : public FileLock {
 bool FileError::not_found() const {
   return code == ENOENT || code == ENOTDIR;
 }
-bool FileError::no_space() const {
-  return code == ENOSPC || code == EDQUOT;
-}
 
 Result<std::string, FileError> SystemFileSystem::read(const std::string& path) {
   struct stat status {};

@@ -17,7 +17,6 @@ struct FileError {
   int code = 0;         // errno
   std::string message;  // "open stacks/vpc/terraform.tfstate: No such file or directory"
   bool not_found() const;
-  bool no_space() const;
 };
 
 struct FileInfo {

@@ -20,7 +20,6 @@ enum class Step : uint8_t {
   kCreatesDone,     // group: everything of a resource that others wait for before they begin
   kDestroysDone,    // group: everything of a resource that is destroyed
 };
-const char* step_text(Step step);
 
 struct Node {
   Step step = Step::kCreate;
@@ -53,9 +52,5 @@ class ExecutionGraph {
   std::vector<Node> nodes_;
   std::vector<std::vector<uint32_t>> needs_;
 };
-
-struct Plan;
-// One line a node: its number, step and subject, and the numbers it waits for.
-std::string print_graph(const Plan& plan);
 
 }  // namespace terrace::plan

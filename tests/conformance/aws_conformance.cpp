@@ -94,13 +94,11 @@ Json sign(const Json& input) {
   options.normalize_path = input.value("normalize", true);
   options.sign_body = input.value("sign_body", false);
   options.omit_session_token = input.value("omit_session_token", false);
-  options.expires_in = std::chrono::seconds(input.value("expiration_in_seconds", 3600));
   options.double_encode = options.service != "s3";
-  bool as_query = input.value("form", "header") == "query";
-  SignedRequest result =
-      as_query ? sign_query(request, credentials, options) : sign_headers(request, credentials, options);
+  if (input.value("form", "header") != "header") throw Unfit("terrace signs only headers");
+  SignedRequest result = sign_headers(request, credentials, options);
   std::string text =
-      request.method + " " + request.path + (result.query.empty() ? "" : "?" + result.query) + " HTTP/1.1\r\n";
+      request.method + " " + request.path + (request.query.empty() ? "" : "?" + request.query) + " HTTP/1.1\r\n";
   for (const auto& [name, value] : result.headers) text += name + ":" + value + "\r\n";
   text += "\r\n" + request.body;
   return {{"canonical_request", result.canonical_request},

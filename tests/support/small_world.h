@@ -15,6 +15,7 @@
 #include "providers/registry.h"
 #include "providers/terraform_provider.h"
 #include "state/session.h"
+#include "support/graph_text.h"
 #include "support/memory_file_system.h"
 
 namespace terrace::test {

@@ -1,5 +1,6 @@
 #include "aws/endpoint.h"
 
+#include <filesystem>
 #include <fstream>
 
 #include <gmock/gmock.h>
@@ -151,7 +152,9 @@ TEST_F(EndpointTest, SaysWhatIsWrong) {
 TEST(ModelsTest, HoldEveryServiceWhole) {
   Models models;
   int operations = 0;
-  for (const std::string& name : built_in_services()) {
+  for (const auto& file : std::filesystem::directory_iterator("src/aws/model")) {
+    const std::string name = file.path().stem();
+    if (file.path().extension() != ".json" || name == "partitions") continue;
     const ServiceModel* model = models.service(name);
     ASSERT_NE(model, nullptr) << name;
     EXPECT_FALSE(model->endpoint_prefix.empty()) << name;

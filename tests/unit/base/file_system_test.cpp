@@ -58,7 +58,6 @@ TEST_F(FileSystemTest, KeepsTheOldFileWhenTheDiskIsFull) {
   EXPECT_THAT(status.error().message, HasSubstr(path("a")));
   EXPECT_EQ(*files.read(path("a")), "old");
   EXPECT_EQ(count(), 1u);
-  EXPECT_TRUE((FileError{ENOSPC, ""}).no_space());
 }
 
 TEST_F(FileSystemTest, NamesWhatIsMissing) {
