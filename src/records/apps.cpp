@@ -15,8 +15,8 @@ void describe_target(Fields& fields, AppTarget& target) {
   fields.optional("restarts", target.restarts);
 }
 
-// An older agent must not take a part for the whole, so it finds no id for a part that it does not know. It keeps the
-// member "wave" when it goes on, and that is then outdated.
+// The id of a part is not stored as "deploy". Agents before 0.4.0 have kept "wave" when they went on, so it may be
+// outdated.
 void describe_part(Fields& fields, AppRecord& record) {
   std::string none, of_wave, of_stage;
   (record.is_wave ? of_wave : of_stage) = record.deploy;
@@ -37,7 +37,7 @@ void describe_part(Fields& fields, AppRecord& record) {
   record.deploy = record.is_wave ? of_wave : of_stage;
 }
 
-// An older agent keeps this member, too. It is outdated once that agent has taken a step.
+// They have kept this member, too.
 void describe_waits(Fields& fields, AppRecord& record) {
   int64_t since = record.since;
   fields.group("order", record.waits.has_value(), [&](Fields& order) {
@@ -92,12 +92,6 @@ void describe(Fields& fields, ProjectOrigin& origin) {
   fields.optional("folders", origin.folders);
 }
 
-void describe(Fields& fields, Withdrawal& withdrawal) {
-  fields.required("request", withdrawal.request);
-  fields.always("back_to", withdrawal.back_to);
-  fields.always("who", withdrawal.who);
-}
-
 void describe(Fields& fields, JoinedDeploy& joined) {
   fields.required("request", joined.request);
   fields.required("earlier", joined.earlier);
@@ -122,9 +116,15 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("empty_volumes", desired.empty_volumes);
   fields.optional("project", desired.project);
   fields.optional("sent", desired.sent);
-  fields.optional("withdrawn", desired.withdrawn);
   fields.optional("joined", desired.joined);
   fields.optional("remarks", desired.remarks);
+  fields.optional("secrets", desired.secrets);
+}
+
+void describe(Fields& fields, DoneService& service) {
+  fields.required("name", service.name);
+  fields.required("fingerprint", service.fingerprint);
+  fields.optional("server", service.looks_like_server);
 }
 
 void describe(Fields& fields, Awaited& awaited) {
@@ -150,6 +150,7 @@ void describe(Fields& fields, AppRecord& record) {
     failed.always("version", record.failed);
     failed.always("why", record.why);
     failed.optional("task", record.failed_task);
+    failed.optional("run", record.failed_run);
     failed.optional("missing_volumes", record.missing_volumes);
   });
   fields.optional("listing", record.listing);
@@ -160,6 +161,7 @@ void describe(Fields& fields, AppRecord& record) {
   fields.optional("fingerprints", record.fingerprints);
   fields.optional("excused", record.excused);
   fields.optional("changed", record.changed);
+  fields.optional("done", record.done);
   describe_part(fields, record);
   describe_waits(fields, record);
 }

@@ -79,46 +79,38 @@ struct ProjectOrigin {
   bool operator==(const ProjectOrigin&) const = default;
 };
 
-// A request that was cancelled before it began.
-struct Withdrawal {
-  std::string request;
-  std::string back_to;  // the request that has taken its place
-  std::string who;
-  bool operator==(const Withdrawal&) const = default;
-};
-
-// A request that keeps the version, such as a scale, and so completes a deploy that had not ended.
+// A request that keeps the version, such as a scale, and so completes one that had not ended.
 struct JoinedDeploy {
   std::string request;            // later requests keep this, but it does not apply to them
-  std::set<std::string> earlier;  // the deploy, and those that have joined it before
+  std::set<std::string> earlier;  // that request, and those that it has joined
   bool operator==(const JoinedDeploy&) const = default;
 };
 
-// The desired state of an application.
+// The desired state of an application, after a request. See records/app_changes.h.
 struct DesiredApp {
-  std::string request;  // a new id for each request
-  std::string version;
-  Scales scales;
+  std::string request = {};  // a new id for each request
+  std::string version = {};
+  Scales scales = {};
   bool is_removed = false;
-  std::string who;
-  std::string time;
-  std::string repository;  // the repository's version, if the application comes from there
+  std::string who = {};
+  std::string time = {};
+  std::string repository = {};  // the repository's version, if the application comes from there
   bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
   bool migrates = false;   // a deploy: the version's migrations run first
   bool unlists = false;    // a deploy: an operator confirms that the cluster no longer lists any application
   std::string job = {};    // the step of a restore that has last written this; later requests keep it
   Restarts restarts = {};
-  std::optional<Change> change = {};  // it is outdated unless its id is `request`: older programs keep it as it is
+  std::optional<Change> change = {};  // it is outdated unless its id is `request`
   std::optional<Maintenance> maintenance = {};
   std::optional<EmptyVolumes> empty_volumes = {};
   std::optional<ProjectOrigin> project = {};  // nullopt until a command of version 0.3 has deployed it
   int64_t sent = 0;                           // the time of `change`, in milliseconds
-  std::optional<Withdrawal> withdrawn = {};   // the last one
   std::optional<JoinedDeploy> joined = {};    // the last one
   std::set<std::string> remarks = {};         // the hashes of those that the last deploy had about its files
+  SecretVersions secrets = {};  // the swarm leader first replaces `version` by one that holds these
 
   AppTarget target() const { return {version, scales, restarts}; }
-  bool is_in_maintenance() const { return maintenance && maintenance->is_on && !is_removed; }
+  bool needs_look_up() const { return looks_up || !secrets.empty(); }
   bool operator==(const DesiredApp&) const = default;
 };
 
@@ -145,6 +137,14 @@ struct Awaited {
   bool operator==(const Awaited&) const = default;
 };
 using Waits = std::map<std::string, Awaited>;  // by service
+
+// A service whose work is done, as it was rendered then.
+struct DoneService {
+  std::string name;
+  std::string fingerprint;
+  bool looks_like_server = false;
+  bool operator==(const DoneService&) const = default;
+};
 
 // The progress of an application's rollout.
 struct AppRecord {
@@ -174,6 +174,8 @@ struct AppRecord {
   // The services and migrations that may not start yet. nullopt until the rollout's first part is in Docker.
   std::optional<Waits> waits = {};
   std::set<std::string> changed = {};  // the services that have changed since the last success
+  std::vector<DoneService> done = {};  // in the last good target, or since
+  std::string failed_run = {};  // the ID of the migration's run that `why` is about
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;

@@ -45,6 +45,20 @@ void add_ports_of_0_4_0(ServiceView& service) {
   }
 }
 
+void describe_stop(Fields& fields, AppReport& app) {
+  static constexpr std::array kStopCauses = {"none", "job", "half restored"};
+  const bool is_stopped = fields.group("stopped", app.stop != StopCause::kNone, [&](Fields& stopped) {
+    stopped.always("cause", AsWord<StopCause>{app.stop, kStopCauses, StopCause::kJob});
+    stopped.optional("undo", app.undo);
+  });
+  // The leader of 0.4.0 reports only that command.
+  for (const ServiceView& each : app.services) {
+    if (is_stopped || !each.commands.contains(warning_code::kStopped)) continue;
+    app.stop = StopCause::kHalfRestored;
+    app.undo = each.commands.at(warning_code::kStopped);
+  }
+}
+
 }  // namespace
 
 std::string to_string(ServicePhase phase) {
@@ -133,7 +147,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.required("state", AsWord<AppState>{app.state, kAppStates, AppState::kUnknown});
   fields.always("tasks", app.desired());
   fields.always("running", app.running());
-  fields.always("done", app.done());
+  fields.optional("done", app.done());
   fields.always("from", app.who);
   fields.always("since", AsTime{app.since});
   fields.always("services", app.services);
@@ -144,10 +158,12 @@ void describe(Fields& fields, AppReport& app) {
     failed.always("version", app.failed);
     failed.always("why", app.why);
     failed.optional("task", app.failed_task);
+    failed.optional("run", app.failed_run);
     failed.optional("missing_volumes", app.missing_volumes);
   });
   fields.optional("awaited_volumes", app.awaited_volumes);
   fields.optional("waiting", app.waiting);
+  describe_stop(fields, app);
   fields.optional("rejected_secrets", app.rejected_secrets);
   fields.optional("lost_listing", app.has_lost_listing);
   fields.optional("restarts", app.restarts);

@@ -104,6 +104,9 @@ inline constexpr const char* kServerDone = "server_done";    // it is done, but 
 inline constexpr const char* kOneAddress = "one_address";    // it is public, and listens on one of its addresses
 }  // namespace warning_code
 
+// What keeps an application from running. Only a restore or a deploy ends kHalfRestored.
+enum class StopCause : uint8_t { kNone, kJob, kHalfRestored };
+
 struct AppReport {
   std::string name;
   std::string version;  // last submitted to Docker
@@ -127,6 +130,9 @@ struct AppReport {
   std::set<std::string> missing_volumes = {};    // as in AppRecord
   std::set<std::string> awaited_volumes = {};    // whose data its tasks wait for
   std::string waiting = {};                      // why its rollout has not reached Docker yet
+  std::string failed_run = {};                   // as in AppRecord
+  StopCause stop = StopCause::kNone;
+  std::string undo = {};  // the command that ends kHalfRestored
 
   // These two count tasks, without those of the services that are done.
   uint64_t running() const;

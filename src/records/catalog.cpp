@@ -81,8 +81,8 @@ const Record<NodeLog> kNodeLog =
 const Record<AppVersion> kAppVersion =
     declare_record<AppVersion>("etcd/apps/versions/{APP}/{VERSION}.json", 8 * kMiB, "a version's files and images",
                                "Restore its previous version in S3, or deploy the application again.");
-const Record<DesiredApp> kDesiredApp = declare_record<DesiredApp>(
-    "etcd/apps/wanted/{APP}.json", 256 * kKiB, "the last request: version, scales or removal",
+const Record<AppChanges> kDesiredApp = declare_record<AppChanges>(
+    "etcd/apps/wanted/{APP}.json", 256 * kKiB, "the accepted version and scales, and the changes that wait",
     "Restore its previous version in S3, or deploy the application again.");
 const Record<Notification> kAppsNotification =
     declare_record<Notification>("etcd/apps/bell.json", 4 * kKiB, "a new ID after each request", kDelete);

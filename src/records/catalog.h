@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 #include <vector>
-#include "records/apps.h"
+#include "records/app_changes.h"
 #include "records/apps_report.h"
 #include "records/data_jobs.h"
 #include "records/databases.h"
@@ -50,7 +50,7 @@ extern const Record<NodeLog> kNodeLog;
 
 // Applications
 extern const Record<AppVersion> kAppVersion;
-extern const Record<DesiredApp> kDesiredApp;
+extern const Record<AppChanges> kDesiredApp;
 extern const Record<Notification> kAppsNotification;
 extern const Record<AppRecords> kAppRecords;
 extern const Record<AppsReport> kAppsReport;

@@ -85,6 +85,9 @@ void describe(Fields& fields, DataJob& job) {
   fields.optional("stopped", job.stopped);
   fields.optional("awaited", job.awaited);
   fields.optional("replaced", job.has_replaced);
+  fields.optional("half_restored", job.is_half_restored);
+  if (fields.is_reading() && !job.is_active() && !job.stopped.empty())
+    job.is_half_restored = true;  // as 0.4.0 tells it
   if (fields.is_reading() || job.backup != AppBackup()) fields.always("backup", job.backup);
   fields.optional("recorded", job.is_recorded);
   fields.optional("from", job.from.name);

@@ -126,6 +126,7 @@ struct DataJob {
   std::set<std::string> stopped = {};      // these services get no replicas
   std::set<std::string> awaited = {};      // those of them that ran before
   bool has_replaced = false;               // a restore has changed the application's data
+  bool is_half_restored = false;           // it has ended without the rest. The next restore or deploy ends that
   AppBackup backup = {};                   // that it takes
   bool is_recorded = false;                // that backup exists
   Place from = {};                         // a move: where the services last had their volumes
@@ -142,6 +143,16 @@ struct DataJob {
   bool is_active() const { return state == DataJobState::kActive; }
   const DataStep& step() const { return steps.at(next); }
 };
+
+// What the jobs on its data forbid an application.
+struct AppStop {
+  bool is_held = false;  // no deploy or run begins
+  int64_t half_restored_since =
+      0;  // it gets no task, scheduled run or backup, and only a deploy or a removal changes it
+
+  bool is_half_restored() const { return half_restored_since != 0; }
+};
+using AppStops = std::map<std::string, AppStop>;  // by application
 
 // The last job of a kind.
 struct DataOutcome {

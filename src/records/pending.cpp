@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "aws/timestamp.h"
-#include "base/age.h"
 #include "records/data_jobs.h"
 #include "records/fields.h"
 #include "records/node_condition.h"
@@ -18,7 +16,7 @@ namespace {
 constexpr std::array kRequestTypes = {"change", "run", "job"};
 constexpr size_t kShortIdLength = 8;
 
-// An older command writes only the seconds, and keeps the milliseconds of an earlier request.
+// Commands before 0.4.0 have stored only the seconds.
 int64_t sending_time(int64_t milliseconds, int64_t seconds) {
   return milliseconds / 1000 == seconds ? milliseconds : seconds * 1000;
 }
@@ -42,18 +40,20 @@ std::string short_request_id(const std::string& request) {
 }
 
 // A deploy role writes its requests itself, so no text is trusted to be short.
+PendingRequest pending_change(const std::string& app, const AppChange& change) {
+  const std::string& action = change.change.action;
+  const bool has_detail = action == "scale" || action == "restart" || action == "secret";
+  return {app,
+          short_request_id(change.change.id),
+          PendingRequest::kChange,
+          action == "change" ? "deploy" : one_line(action),
+          one_line(has_detail || !change.version ? change.change.detail : "version " + change.version->name),
+          one_line(change.change.origin.who),
+          change.sent};
+}
+
 PendingRequest pending_change(const std::string& app, const DesiredApp& desired) {
-  PendingRequest request{app, short_request_id(desired.request), PendingRequest::kChange};
-  request.kind = desired.is_removed ? "remove" : "deploy";
-  request.subject = desired.is_removed ? "" : one_line("version " + desired.version);
-  request.who = one_line(desired.who);
-  int64_t seconds = whole_seconds(aws::parse_timestamp(desired.time).value_or(Duration{0}));
-  if (desired.change && desired.change->id == desired.request) {
-    request.kind = one_line(desired.change->action);
-    seconds = desired.change->time;
-  }
-  request.sent = sending_time(desired.sent, seconds);
-  return request;
+  return pending_change(app, change_between(AppChanges().accepted, desired));
 }
 
 PendingRequest pending_run(const Run& run) {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "records/apps.h"
+#include "records/app_changes.h"
 #include "records/data_report.h"
 #include "records/runs.h"
 
@@ -15,7 +15,7 @@ namespace terrace::inline records {
 struct DataRequest;
 
 struct PendingRequest {
-  enum Type : uint8_t { kChange, kRun, kJob };  // kChange is a DesiredApp, and kJob a DataJob
+  enum Type : uint8_t { kChange, kRun, kJob };  // kChange is an AppChange, and kJob a DataJob
 
   std::string app;
   std::string id;
@@ -42,11 +42,12 @@ inline int64_t whole_milliseconds(Duration time) {
 }
 
 // These return a request as its sender has stored it.
+PendingRequest pending_change(const std::string& app, const AppChange& change);
 PendingRequest pending_change(const std::string& app, const DesiredApp& desired);
 PendingRequest pending_run(const Run& run);
 PendingRequest pending_job(const std::string& id, const DataRequest& request);
 
-// Returns the ID by which an operator names a DesiredApp's request.
+// Returns the ID by which an operator names a change.
 std::string short_request_id(const std::string& request);
 
 // Its key names what is cancelled. That key is next to the request's own, so the same policies allow both.

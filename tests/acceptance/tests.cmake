@@ -9,7 +9,7 @@ set(quick_tests
 # These mostly wait for timers, and are in the pool "waiting" (scheduling.cmake).
 set(waiting_tests terraced lab lab_systemd containers apps partition configuration node_policies ignition
   forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_faults ci projects
-  run_output cancel pulls)
+  run_output cancel changes pulls)
 # Each case of these is a test of its own, acceptance/NAME/CASE.
 set(split_tests terraced lab containers partition apps)
 # These take the longest, and start first.
@@ -17,7 +17,7 @@ set(long_tests referee stock recorded lives types_1 types_2 answers_1 answers_2 
   certs health selftest edits faults saved_plan variables team lost_states clone large older_providers advice)
 # These need a fixture next to the emulator.
 set(packages_tests package container_image arm64_agent)
-set(last_release_tests node_config)
+set(last_release_tests changes node_config)
 
 set(timeout 2700) # next to the labs, a computing test may get a tenth of a processor
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")

@@ -54,7 +54,7 @@ class Endings(DataCase):
             return [each["command"] for each in problems if each["code"] == "app_server_done"]
 
         self.assertEqual(until("status warns", advice, 60), ["terrace apps restart shop db"])
-        until("db is done", lambda: self.app("shop")["done"] == 1, 30)
+        until("db is done", lambda: self.app("shop").get("done") == 1, 30)
         self.assertRegex(self.terrace("apps"), r"shop +\w+ +done +0/0, 1 done")
         self.assertIn("db is running, 1 of 1 tasks", self.terrace("apps", "restart", "shop", "db"))
         until("the warning has ended", lambda: not advice(), 30)

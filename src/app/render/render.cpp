@@ -72,9 +72,7 @@ void add_to_services(Json& services, const ServiceAdditions& additions) {
     Json& service = services[name];
     if (!addition.image.empty()) service["image"] = addition.image;
     for (const std::string& each : addition.constraints) service["deploy"]["placement"]["constraints"].push_back(each);
-    for (const auto& [label, value] : addition.labels) {
-      if (!label.starts_with(kDoneLabel)) service["deploy"]["labels"][label] = value;
-    }
+    for (const auto& [label, value] : addition.labels) service["deploy"]["labels"][label] = value;
     if (addition.lock != 0)
       service["ports"].push_back(
           {{"target", addition.lock}, {"published", addition.lock}, {"protocol", "udp"}, {"mode", "host"}});
@@ -82,11 +80,11 @@ void add_to_services(Json& services, const ServiceAdditions& additions) {
 }
 
 // A service can become done between two parts of a rollout, which must have the same id. So this comes after that id.
-void add_done_labels(Json& service, const ServiceAddition& addition) {
-  for (const auto& [label, value] : addition.labels) {
-    if (label.starts_with(kDoneLabel)) service["deploy"]["labels"][label] = value;
-  }
-  if (addition.labels.contains(kDoneLabel)) service["deploy"]["replicas"] = 0;
+void take_tasks(Json& service, const ServiceAddition& addition, const std::string& fingerprint) {
+  const auto found = addition.without_tasks.find(addition.without_tasks.contains(fingerprint) ? fingerprint : "");
+  if (found == addition.without_tasks.end()) return;
+  for (const auto& [label, value] : found->second) service["deploy"]["labels"][label] = value;
+  service["deploy"]["replicas"] = 0;
 }
 
 void label(Json& services, const char* label, const std::string& value) {
@@ -164,7 +162,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
       rendering.fingerprints.erase(name);
       continue;
     }
-    add_done_labels(services[name], addition);
+    take_tasks(services[name], addition, rendering.fingerprints.at(name));
     if (addition.labels.contains(kLockLabel) || addition.shows_fingerprint)
       services[name]["deploy"]["labels"][kFingerprintLabel] = rendering.fingerprints.at(name);
     if (addition.spared != rendering.fingerprints.at(name)) continue;

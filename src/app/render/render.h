@@ -38,6 +38,8 @@ struct ServiceAddition {
   std::string spared = {};  // a fingerprint; if the service still has it, the Compose file leaves the service out
   bool shows_fingerprint = false;  // in a label, as it does with a lock's label
   bool is_withheld = false;        // it is no part of this rendering, which has the id of the whole all the same
+  // With one of these fingerprints, it gets no replicas, and these labels. An empty one stands for all others.
+  std::map<std::string, std::map<std::string, std::string>> without_tasks = {};
 };
 using ServiceAdditions = std::map<std::string, ServiceAddition>;  // by service
 

@@ -51,6 +51,20 @@ Task<Result<std::string>> add_version(DurableStore& store, std::string app, std:
   co_return fail_with(Error::kConflict, "concurrent writes keep conflicting on version " + name);
 }
 
+Task<Result<std::string>> add_holder(DurableStore& store, std::string app, std::string name, SecretVersions secrets,
+                                     std::string who, std::string time) {
+  Result<std::optional<StoredVersion>> stored = co_await read_version(store, app, name);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (!*stored) co_return name;
+  AppVersion& version = (*stored)->version;
+  std::erase_if(secrets, [&](const auto& each) { return !version.secrets.contains(each.first); });
+  if (secrets.empty()) co_return name;
+  for (const auto& [key, value] : secrets) version.secrets[key] = value;
+  version.who = std::move(who);
+  version.time = std::move(time);
+  co_return co_await add_version(store, std::move(app), std::move(name), std::move(version));
+}
+
 Task<Status<>> mark_as_run(DurableStore& store, std::string app, std::string name) {
   Result<std::optional<StoredVersion>> stored = co_await read_version(store, app, name);
   if (!stored.ok()) co_return Failure{stored.error()};

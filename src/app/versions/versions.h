@@ -24,6 +24,11 @@ Task<Result<std::optional<StoredVersion>>> read_version(DurableStore& store, std
 // images stays as it is if `version` has none yet.
 Task<Result<std::string>> add_version(DurableStore& store, std::string app, std::string name, AppVersion version);
 
+// Stores a copy of a version with new values of the secrets that it holds. Returns its name, or `name` if it holds
+// none.
+Task<Result<std::string>> add_holder(DurableStore& store, std::string app, std::string name, SecretVersions secrets,
+                                     std::string who, std::string time);
+
 // Writes back a version to which secrets or images were added. Fails if somebody else has written it meanwhile.
 Task<Status<>> complete_version(DurableStore& store, const std::string& app, const std::string& name,
                                 StoredVersion stored);

@@ -37,21 +37,21 @@ Result<std::string, aws::ApiError> bucket_region(const Cluster& cluster) {
   return region.empty() ? std::string("us-east-1") : region;
 }
 
-// A change that keeps the version also completes the deploy in `desired`, if that has not ended. Records that for the
-// deploy's command, and returns the sentences for this one. They are empty if there is no such deploy.
-std::string join_deploy(const std::string& app, const AppReport* reported, const Change& change, DesiredApp& desired) {
-  const bool keeps_version = change.action == "scale" || change.action == "restart" || change.action == "secret";
-  const bool has_ended = reported != nullptr && reported->request == desired.request && reported->is_ended;
-  if (!keeps_version || has_ended || desired.is_removed || desired.request == desired.job) return "";
-  const PendingRequest earlier = pending_change(app, desired);
-  const bool has_joined = desired.joined && desired.joined->request == desired.request;
-  if (!has_joined && earlier.kind != "deploy" && earlier.kind != "rollback") return "";
-  if (!has_joined) desired.joined.emplace();
-  desired.joined->earlier.insert(desired.request);
-  desired.joined->request = change.id;
-  return fmt::format(
-      "This request joins {}, from {}, which has not ended. Both take effect, fail or are cancelled together.",
-      earlier.title(), earlier.who);
+// An application whose record is lost is reported without a request.
+std::optional<LastRollout> reported_rollout(const AppReport* app) {
+  if (app == nullptr || app->request.empty()) return std::nullopt;
+  const AppPhase phase = app->state == AppState::kRemoving     ? AppPhase::kRemoving
+                         : !app->is_ended                      ? AppPhase::kDeploying
+                         : app->state == AppState::kFailed     ? AppPhase::kFailed
+                         : app->state == AppState::kRolledBack ? AppPhase::kRolledBack
+                                                               : AppPhase::kRunning;
+  return LastRollout{app->request, {app->version, app->scales, app->restarts}, phase};
+}
+
+bool has_change(const AppChanges& changes, const std::string& id) {
+  const DesiredApp& accepted = changes.accepted;
+  return accepted.request == id || (accepted.joined && accepted.joined->earlier.contains(id)) ||
+         changes.find_waiting(id) != nullptr || changes.find_dropped(id) != nullptr;
 }
 
 }  // namespace
@@ -81,6 +81,10 @@ app::TakenAddresses taken_addresses(const Values& values) {
 const AppReport* find_app(const AppsReport& report, const std::string& app) {
   const auto found = std::ranges::find(report.applications, app, &AppReport::name);
   return found == report.applications.end() ? nullptr : &*found;
+}
+
+AppChanges as_reported(AppChanges changes, const AppReport* app) {
+  return caught_up(std::move(changes), reported_rollout(app));
 }
 
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service) {
@@ -228,11 +232,11 @@ Result<AppsReport> Apps::report() const {
 Result<AppReport> Apps::report_of(const AppsReport& all, const std::string& app, bool may_wait) {
   if (const AppReport* found = find_app(all, app)) return *found;
   // A report that lacks it may be old. Only the request tells whether it exists.
-  Result<Stored<DesiredApp>> desired = Stored<DesiredApp>();
+  Result<Stored<AppChanges>> desired = Stored<AppChanges>();
   if (app::check_app_name(app).ok())
     desired = run("Reading the desired state of " + app, kDesiredApp.of(app).read(store()));
   const bool is_damaged = !desired.ok() && desired.error().code == Error::kDamaged;
-  has_request_ = desired.ok() && desired->value && !desired->value->is_removed;
+  has_request_ = desired.ok() && desired->value && !desired->value->expected().is_removed;
   if (may_wait && (has_request_ || is_damaged)) {
     AppReport empty;
     empty.name = app;
@@ -259,87 +263,86 @@ Status<> Apps::require_recent(const AppsReport& report) const {
                    detail + "To see why, run \"terrace status\".");
 }
 
-Result<DesiredApp> Apps::read_desired(const std::string& app, StoredObject* object) {
-  const Record<DesiredApp> record = kDesiredApp.of(app);
+Result<AppChanges> Apps::read_changes(const std::string& app, StoredObject* object) {
+  const Record<AppChanges> record = kDesiredApp.of(app);
   const std::string action = "Reading the desired state of " + app;
-  const Stored<DesiredApp> stored = TRY(run(action, record.read(store(), IfDamaged::kNoValue)));
+  const Stored<AppChanges> stored = TRY(run(action, record.read(store(), IfDamaged::kNoValue)));
   if (object != nullptr) *object = stored.object;
   if (stored.value) return *stored.value;
 
-  DesiredApp desired;
+  AppChanges changes;
   const bool is_missing = stored.object.etag.empty();
   const Error loss = is_missing ? record.lost() : record.parse(stored.object.body).error();
   const AppsReport all = TRY(report());
   const AppReport* running = find_app(all, app);
-  if (is_missing && running == nullptr) return desired;
+  if (is_missing && running == nullptr) return changes;
   if (!is_recent(all))
     return failed(action, Error(loss.code, loss.message,
                                 "No recent report tells what runs. Restore its previous version in S3."));
   if (running != nullptr) {
-    desired.version = running->version;
-    desired.scales = running->scales;
-    desired.restarts = running->restarts;
-    if (running->maintenance) desired.maintenance = Maintenance{true, "", *running->maintenance};
+    changes.accepted = {.request = running->request,
+                        .version = running->version,
+                        .scales = running->scales,
+                        .who = running->who,
+                        .restarts = running->restarts};
+    if (running->maintenance) changes.accepted.maintenance = Maintenance{true, "", *running->maintenance};
   }
   if (!std::exchange(has_made_up_, true))
     reporter.caution(loss.message + ". This command starts from the version and the scales that run.");
-  return desired;
+  return changes;
 }
 
-void Apps::follow_report(const AppsReport& all, const std::string& app, DesiredApp& desired) {
-  const AppReport* reported = find_app(all, app);
-  if (reported == nullptr || reported->request != desired.request) return;
-  desired.looks_up = false;
-  if (reported->is_ended && reported->state != AppState::kFailed) desired.migrates = false;
-  if (!std::exchange(has_warned_, true)) {
-    for (const ServiceView& service : reported->services)
-      reporter.caution(service.volume_loss);  // the next request clears it
-  }
-  if (reported->state != AppState::kRolledBack) return;
-  desired.version = reported->version;
-  desired.scales = reported->scales;
-  desired.restarts = reported->restarts;
+Result<DesiredApp> Apps::read_desired(const std::string& app) {
+  return TRY(read_changes(app)).expected();
 }
 
 Change Apps::new_change(const std::string& action, const std::string& detail) const {
   return {cluster.random.uuid(), action, one_line(detail), whole_seconds(cluster.aws_time()), cluster.origin()};
 }
 
-Result<std::string> Apps::update_desired(const std::string& app, const Change& change, const Edit& edit) {
+Result<std::string> Apps::send_change(const std::string& app, const Change& change, const MakeChange& make) {
   std::string joined_note;
-  TRY(edit_desired(app, [&](DesiredApp& desired) -> Status<> {
-    if (desired.request == change.id) return {};  // a write conflicted with its own first attempt
-    const AppsReport all = TRY(report());
-    joined_note = join_deploy(app, find_app(all, app), change, desired);
-    follow_report(all, app, desired);
-    if (desired.is_removed) {
-      desired.scales.clear();
-      desired.maintenance.reset();
+  std::set<std::string> losses;  // this request clears their warnings
+  TRY(edit_changes(app, [&](AppChanges& changes, const AppsReport& all) -> Status<> {
+    if (has_change(changes, change.id)) return {};  // a write conflicted with its own first attempt
+    if (changes.waiting.size() >= kMaxWaitingChanges)
+      return refuse(fmt::format("{} has {} changes that wait", app, changes.waiting.size()),
+                    "No more fit. To see what they wait for, run \"terrace apps\".");
+    const AppReport* reported = find_app(all, app);
+    if (const std::optional<LastRollout> last = reported_rollout(reported)) {
+      note_outcome(changes, *last);
+      for (const ServiceView& service : reported->services) losses.insert(service.volume_loss);
     }
-    desired.unlists = false;
-    TRY(edit(desired));
-    desired.request = change.id;
-    desired.change = change;
-    desired.sent = request_time(cluster);
-    desired.change->time = desired.sent / 1000;
-    desired.who = cluster.who;
-    desired.time = rfc3339(cluster.loop.clock().wall());
+    const DesiredApp before = changes.expected();
+    AppChange& next = changes.waiting.emplace_back(TRY(make(before)));
+    next.change = change;
+    next.sent = request_time(cluster);
+    next.change.time = next.sent / 1000;
+    const std::optional<JoinedDeploy> joined = changes.expected().joined;
+    const PendingRequest earlier = pending_change(app, before);
+    joined_note =
+        !joined || joined->request != change.id
+            ? ""
+            : fmt::format("This request joins {}, from {}, which has not ended. Both take effect or fail together.",
+                          earlier.title(), earlier.who);
     return {};
   }));
+  for (const std::string& loss : losses) reporter.caution(loss);
   reporter.note(joined_note);
   return change.id;
 }
 
-Status<> Apps::edit_desired(const std::string& app, const Edit& edit) {
+Status<> Apps::edit_changes(const std::string& app, const Edit& edit) {
   constexpr int kAttempts = 5;
   for (int i = 0; i < kAttempts; ++i) {
     StoredObject before;
-    Result<DesiredApp> read = read_desired(app, &before);
+    Result<AppChanges> read = read_changes(app, &before);
     if (!read.ok() && i > 0) return Failure{with_doubt(read.error(), "The request may be stored, and would then run.")};
-    DesiredApp desired = TRY(std::move(read));
-    TRY(edit(desired));
+    const AppsReport all = TRY(report());
+    AppChanges changes = as_reported(TRY(std::move(read)), find_app(all, app));
+    TRY(edit(changes, all));
     const Status<> written = send_request(cluster, reporter, Leader::kSwarm, [&] {
-      return run("Sending the request", kDesiredApp.of(app).update(store(), before, desired));
+      return run("Sending the request", kDesiredApp.of(app).update(store(), before, changes));
     });
     if (!written.ok() && written.error().code == Error::kConflict) continue;
     TRY(written);

@@ -37,6 +37,8 @@ app::TakenAddresses taken_addresses(const Values& values);
 
 // Returns null if the report lacks the application.
 const AppReport* find_app(const AppsReport& report, const std::string& app);
+// Returns the changes of an application, sorted by what the report says of its last rollout.
+AppChanges as_reported(AppChanges changes, const AppReport* app);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
 // Returns the warnings about files in the images' own volumes, which no deploy or backup keeps.
 std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app);
@@ -76,19 +78,19 @@ class Apps {
   // Otherwise fails, and names the nodes that are unreachable. The code is kTimeout if this command has a request.
   Status<> require_recent(const AppsReport& report) const;
 
-  // A request that is damaged or deleted is made up from what the swarm leader reports as running. `object` takes the
+  // A record that is damaged or deleted is made up from what the swarm leader reports as running. `object` takes the
   // object that was read.
-  Result<DesiredApp> read_desired(const std::string& app, StoredObject* object = nullptr);
-  // Drops from a stored state what the swarm leader is done with, so that another change does not request it again: the
-  // look-up of tags, migrations, and a version or scale that was rolled back.
-  void follow_report(const AppsReport& all, const std::string& app, DesiredApp& desired);
+  Result<AppChanges> read_changes(const std::string& app, StoredObject* object = nullptr);
+  // Returns the state after all changes that wait.
+  Result<DesiredApp> read_desired(const std::string& app);
   // Returns a change by this user, with a new ID.
   Change new_change(const std::string& action, const std::string& detail = "") const;
-  // Updates the desired state of `app`, and notifies the swarm leader. `edit` is called again after a concurrent write.
-  using Edit = std::function<Status<>(DesiredApp&)>;
-  Status<> edit_desired(const std::string& app, const Edit& edit);
-  // The same as a new request. Returns its ID.
-  Result<std::string> update_desired(const std::string& app, const Change& change, const Edit& edit);
+  // Updates the record of `app`, and notifies the swarm leader. `edit` is called again after a concurrent write.
+  using Edit = std::function<Status<>(AppChanges&, const AppsReport&)>;
+  Status<> edit_changes(const std::string& app, const Edit& edit);
+  // Adds the change that `make` returns for the expected state. Returns its ID.
+  using MakeChange = std::function<Result<AppChange>(const DesiredApp& expected)>;
+  Result<std::string> send_change(const std::string& app, const Change& change, const MakeChange& make);
   // Stores another kind of request.
   template <typename T>
   Status<> send(const Record<T>& record, T request) {
@@ -142,7 +144,6 @@ class Apps {
   std::optional<app::StackSettings> settings_;
   bool has_request_ = false;  // this command has stored a request
   bool has_made_up_ = false;  // a request, and warned of it
-  bool has_warned_ = false;   // of lost data
 };
 
 }  // namespace terrace::cluster

@@ -38,10 +38,14 @@ Status<> add_changes(const Apps& apps, const AppsReport& report, const std::stri
   for (const std::string& key : keys) {
     const std::optional<std::vector<std::string>> names = kDesiredApp.names_in(key);
     if (!names) continue;
-    const std::optional<DesiredApp> desired = TRY(visible_value(apps, kDesiredApp.of(names->front())));
     const AppReport* reported = find_app(report, names->front());
-    if (desired && (reported == nullptr ? !desired->is_removed : reported->request != desired->request))
-      requests.push_back(pending_change(names->front(), *desired));
+    const AppChanges changes =
+        as_reported(TRY(visible_value(apps, kDesiredApp.of(names->front()))).value_or(AppChanges()), reported);
+    if (reported == nullptr && changes.expected().is_removed) continue;
+    if (reported == nullptr ? !changes.accepted.is_removed
+                            : reported->request != changes.accepted.request && !changes.accepted.request.empty())
+      requests.push_back(pending_change(names->front(), changes.accepted));
+    for (const AppChange& each : changes.waiting) requests.push_back(pending_change(names->front(), each));
   }
   return {};
 }
@@ -70,6 +74,16 @@ Status<> add_jobs(const Apps& apps, const AppsReport& report, const std::string&
   return {};
 }
 
+// Returns the ID of the change that an operator names, or an empty string.
+std::string whole_id(const AppChanges& changes, const std::string& id) {
+  std::vector<std::string> ids = {changes.accepted.request};
+  for (const AppChange& each : changes.waiting) ids.push_back(each.change.id);
+  for (const DroppedChange& each : changes.dropped) ids.push_back(each.id);
+  std::ranges::copy(changes.expected().joined.value_or(JoinedDeploy()).earlier, std::back_inserter(ids));
+  const auto found = std::ranges::find(ids, id, short_request_id);
+  return found == ids.end() ? "" : *found;
+}
+
 Failure<Error> too_late(const PendingRequest& request, const std::string& why) {
   return refuse(fmt::format("It is too late to cancel {} of {}", request.title(), request.app), why);
 }
@@ -94,13 +108,16 @@ Result<std::optional<std::string>> outcome_of(Apps& apps, const AppsReport& repo
     if (!run->cancelled_by.empty()) return Outcome(run->cancelled_by);
     return too_late(request, "It has ended. " + history);
   }
-  const DesiredApp desired = TRY(apps.read_desired(request.app));
-  if (desired.withdrawn && short_request_id(desired.withdrawn->request) == request.id)
-    return Outcome(desired.withdrawn->who);
-  if (short_request_id(desired.request) != request.id)
-    return too_late(request, "A later request has taken its place. " + history);
   const AppReport* app = find_app(report, request.app);
-  if (app == nullptr ? desired.is_removed : app->request == desired.request)
+  const AppChanges changes = as_reported(TRY(apps.read_changes(request.app)), app);
+  const std::string id = whole_id(changes, request.id);
+  if (changes.find_waiting(id) != nullptr) return Outcome();
+  if (const DroppedChange* dropped = changes.find_dropped(id)) {
+    if (dropped->refusal.empty()) return Outcome(dropped->cancelled_by);
+    return too_late(request, "The swarm leader has refused it. " + dropped->refusal);
+  }
+  if (changes.accepted.request != id) return too_late(request, "A later request has taken its place. " + history);
+  if (app == nullptr ? changes.accepted.is_removed : app->request == id)
     return too_late(request, "It has ended. " + history);
   return Outcome();
 }
@@ -111,17 +128,10 @@ Result<PendingRequest> ended_request(Apps& apps, const AppsReport& report, const
   if (const Run* run = find_run(report, app, id)) return pending_run(*run);
   if (const DataJobReport* job = find_job(report, app, id))
     return PendingRequest{app, id, PendingRequest::kJob, to_string(job->kind)};
-  const std::optional<DesiredApp> desired = TRY(visible_value(apps, kDesiredApp.of(app)));
-  if (desired && short_request_id(desired->request) == id) return pending_change(app, *desired);
-  if (desired && desired->withdrawn && short_request_id(desired->withdrawn->request) == id)
-    return PendingRequest{app, id, PendingRequest::kChange, "request"};
-  const auto is_named = [&](const std::string& each) { return short_request_id(each) == id; };
-  if (desired && desired->joined && desired->joined->request == desired->request &&
-      std::ranges::any_of(desired->joined->earlier, is_named)) {
-    const PendingRequest later = pending_change(app, *desired);
-    return refuse(fmt::format("The request {} is now part of {}, from {}", id, later.title(), later.who),
-                  fmt::format("To cancel both, run \"{}\".", later.cancel_command()));
-  }
+  const AppChanges changes =
+      as_reported(TRY(visible_value(apps, kDesiredApp.of(app))).value_or(AppChanges()), find_app(report, app));
+  if (short_request_id(changes.accepted.request) == id) return pending_change(app, changes.accepted);
+  if (!whole_id(changes, id).empty()) return PendingRequest{app, id, PendingRequest::kChange, "request"};
   return refuse(fmt::format("{} has no request {}", app, id), "To list the requests, run \"terrace apps\".");
 }
 

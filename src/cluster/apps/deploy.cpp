@@ -63,6 +63,13 @@ Result<std::string> version_of_entry(Apps& apps, const std::string& app, const s
   return entry->version;
 }
 
+Apps::MakeChange unless_removed(const std::string& app, const AppChange& change) {
+  return [=](const DesiredApp& expected) -> Result<AppChange> {
+    if (expected.is_removed) return unknown_app(app);
+    return change;
+  };
+}
+
 bool keeps_running(const ServiceView& service) {
   return service.phase != ServicePhase::kIdle && service.phase != ServicePhase::kDone && service.desired > 0;
 }
@@ -98,17 +105,12 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
 
 }  // namespace
 
-Status<> check_not_left_stopped(const AppsReport& all, const std::string& app, const std::string& harm) {
+Status<> check_not_half_restored(const AppsReport& all, const std::string& app, const std::string& harm) {
   const AppReport* report = find_app(all, app);
-  if (report == nullptr) return {};
-  for (const ServiceView& service : report->services) {
-    // An active restore has no command.
-    if (const auto undo = service.commands.find(warning_code::kStopped); undo != service.commands.end())
-      return refuse(
-          app + " is stopped after a failed restore",
-          fmt::format("Its data is half replaced, and this command would {}. First run \"{}\".", harm, undo->second));
-  }
-  return {};
+  if (report == nullptr || report->stop != StopCause::kHalfRestored) return {};
+  return refuse(
+      app + " is stopped after a failed restore",
+      fmt::format("Its data is half replaced, and this command would {}. First run \"{}\".", harm, report->undo));
 }
 
 Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit) {
@@ -120,15 +122,10 @@ Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::strin
   const std::string name = TRY(apps.add_version(app.name, app.version, std::move(version)));
   Change change = apps.new_change("deploy");
   change.origin.commit = commit;
-  const std::string id = TRY(apps.update_desired(app.name, change, [&](DesiredApp& desired) -> Status<> {
-    TRY(may_deploy(app.name, desired));
-    desired.project = TRY(plan.choice.record_over(desired));
-    desired.version = name;
-    desired.looks_up = desired.migrates = true;
-    desired.unlists = plan.unlists;
-    desired.remarks = plan.remarks;
-    desired.is_removed = false;
-    return {};
+  const std::string id = TRY(apps.send_change(app.name, change, [&](const DesiredApp& expected) -> Result<AppChange> {
+    TRY(may_deploy(app.name, expected));
+    std::optional<ProjectOrigin> project = TRY(plan.choice.record_over(expected));
+    return AppChange{.version = NewVersion{name, true, true, plan.unlists, std::move(project), plan.remarks}};
   }));
   if (plan.awaits_database)
     apps.reporter.note(
@@ -143,7 +140,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
   const AppsReport report = TRY(apps.report());
   const std::vector<Apps::Version> versions = TRY(apps.versions(app));
   if (versions.empty()) return unknown_app(app);
-  TRY(check_not_left_stopped(report, app));
+  TRY(check_not_half_restored(report, app));
   const AppReport current = find_app(report, app) != nullptr ? *find_app(report, app) : AppReport();
   auto chosen = std::ranges::find_if(versions, [&](const Apps::Version& each) {
     return version ? each.name.starts_with(*version) : each.name == current.version;
@@ -162,12 +159,8 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
     return refuse(
         version ? fmt::format("{} has no version {}", app, *version) : app + " has no earlier version that has run",
         fmt::format("To list the versions, run \"terrace apps status {}\".", app));
-  const std::string id = TRY(apps.update_desired(app, apps.new_change("rollback"), [&](DesiredApp& desired) {
-    desired.version = chosen->name;
-    desired.looks_up = false;
-    desired.migrates = !is_good(*chosen);
-    desired.is_removed = false;
-    return Status<>();
+  const std::string id = TRY(apps.send_change(app, apps.new_change("rollback"), [&](const DesiredApp&) {
+    return AppChange{.version = NewVersion{.name = chosen->name, .migrates = !is_good(*chosen)}};
   }));
   return AppRequest{app, id, fmt::format("Rolling back to version {} of {}", chosen->name, app)};
 }
@@ -175,7 +168,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
 Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges& changes, Consent consent) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  TRY(check_not_left_stopped(all, app));
+  TRY(check_not_half_restored(all, app));
   for (const auto& [service, count] : changes) {
     if (TRY(find_service(report, service))->phase == ServicePhase::kIdle && count)
       return refuse(fmt::format("{} of {} can't be scaled", service, app),
@@ -191,31 +184,26 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
                          " keeps its first copies. \"terrace apps volumes\" lists those that are no longer used.");
   }
   std::vector<std::string> words;
-  for (const auto& [service, count] : changes)
+  AppChange change;
+  for (const auto& [service, count] : changes) {
     words.push_back(service + "=" + (count ? std::to_string(*count) : "file"));
+    if (count) change.scales[service] = *count;
+    if (!count) change.unscaled.insert(service);
+  }
   const std::string id =
-      TRY(apps.update_desired(app, apps.new_change("scale", joined(words, " ")), [&](DesiredApp& desired) -> Status<> {
-        if (desired.is_removed) return unknown_app(app);
-        for (const auto& [service, count] : changes) {
-          desired.scales.erase(service);
-          if (count) desired.scales[service] = *count;
-        }
-        return {};
-      }));
+      TRY(apps.send_change(app, apps.new_change("scale", joined(words, " ")), unless_removed(app, change)));
   return AppRequest{.app = app, .id = id, .verb = "scale"};
 }
 
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service) {
   const AppsReport all = TRY(apps.report());
   const AppReport report = TRY(apps.report_of(all, app));
-  TRY(check_not_left_stopped(all, app));
+  TRY(check_not_half_restored(all, app));
   const std::vector<std::string> names = TRY(services_to_restart(apps.reporter, report, service));
-  const Change change = apps.new_change("restart", joined(names));
-  const std::string id = TRY(apps.update_desired(app, change, [&](DesiredApp& desired) -> Status<> {
-    if (desired.is_removed) return unknown_app(app);
-    for (const std::string& name : names) desired.restarts[name] = change.id.substr(0, 8);
-    return {};
-  }));
+  const Change restart = apps.new_change("restart", joined(names));
+  AppChange change;
+  for (const std::string& name : names) change.restarts[name] = restart.id.substr(0, 8);
+  const std::string id = TRY(apps.send_change(app, restart, unless_removed(app, change)));
   return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", "restart"};
 }
 
@@ -226,10 +214,8 @@ Result<AppRequest> remove_app(Apps& apps, const std::string& app, Consent consen
   TRY(consent.ask(apps.reporter, {"Removal", fmt::format("Do you really want to remove {}?", app),
                                   fmt::format("Tasks to stop: {}. Volumes stay on the nodes.{}", report.running(),
                                               report.who == "repository" ? returns : "")}));
-  const std::string id = TRY(apps.update_desired(app, apps.new_change("remove"), [](DesiredApp& desired) {
-    desired.is_removed = true;
-    return Status<>();
-  }));
+  const std::string id = TRY(
+      apps.send_change(app, apps.new_change("remove"), [](const DesiredApp&) { return AppChange{.removes = true}; }));
   return AppRequest{app, id};
 }
 

@@ -17,8 +17,9 @@ struct AppRequest {
   std::string verb = {};     // "scale" or "restart", for a request that keeps the version
 };
 
-// Fails while a failed restore keeps the application stopped. `harm` says what the command would do with its data.
-Status<> check_not_left_stopped(const AppsReport& all, const std::string& app, const std::string& harm = "start it");
+// Fails early for a request that the swarm leader would refuse after a failed restore. `harm` says what the command
+// would do with its data.
+Status<> check_not_half_restored(const AppsReport& all, const std::string& app, const std::string& harm = "start it");
 
 // `commit` is as in Origin.
 Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit);

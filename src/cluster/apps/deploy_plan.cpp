@@ -208,6 +208,14 @@ void DeployPlan::warn(Reporter& reporter, std::string text) {
   if (std::ranges::count(warnings, text) == 0) reporter.caution(warnings.emplace_back(std::move(text)));
 }
 
+void warn_of_half_restored(Reporter& reporter, const AppReport* app) {
+  if (app == nullptr || app->stop != StopCause::kHalfRestored) return;
+  reporter.caution(
+      fmt::format("A restore has failed, and this deploy starts {} with its data half replaced. To get the earlier "
+                  "data, run \"{}\".",
+                  app->name, app->undo));
+}
+
 Status<> may_deploy(const std::string& app, const DesiredApp& desired) {
   if (desired.repository.empty() || desired.is_removed) return {};
   return refuse(app + " comes from the repository", "Change it there.");
@@ -238,6 +246,7 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   plan.app = TRY(checked(std::move(local)));
   if (plan.choice.unless_equal && !TRY(changes_nothing(apps, plan))) return Failure{*plan.choice.unless_equal};
   apps.reporter.say(heading_of(plan));
+  warn_of_half_restored(apps.reporter, find_app(plan.report, name));
   return plan;
 }
 

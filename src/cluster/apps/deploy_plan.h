@@ -47,5 +47,7 @@ Status<> check_deploy(Apps& apps, DeployPlan& plan);
 
 // Fails if the repository manages the application.
 Status<> may_deploy(const std::string& app, const DesiredApp& desired);
+// `app` may be null.
+void warn_of_half_restored(Reporter& reporter, const AppReport* app);
 
 }  // namespace terrace::cluster

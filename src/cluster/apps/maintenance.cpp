@@ -33,7 +33,8 @@ Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_
     return refuse(app + " has no public address",
                   "Only a service with the label terrace.https gets a maintenance page.");
   const Change change = apps.new_change("maintenance", is_on ? "on" : "off");
-  TRY(apps.edit_desired(app, [&](DesiredApp& desired) -> Status<> {
+  TRY(apps.edit_changes(app, [&](AppChanges& changes, const AppsReport&) -> Status<> {
+    DesiredApp& desired = changes.accepted;
     if (desired.request.empty() || desired.is_removed)
       return refuse(app + " has no request that could keep the maintenance", "Deploy it again.");
     desired.maintenance = Maintenance{is_on, page, change};
@@ -51,7 +52,7 @@ Status<> await_maintenance(Apps& apps, const std::string& app, const std::string
     if (report == nullptr) return refuse(app + " was removed", "Removing an application ends its maintenance.");
     const bool is_seen = report->maintenance_id == id;
     if (is_seen && all.lagging_proxies.empty()) return Poll::kDone;
-    const std::optional<Maintenance> latest = TRY(apps.read_desired(app)).maintenance;
+    const std::optional<Maintenance> latest = as_reported(TRY(apps.read_changes(app)), report).accepted.maintenance;
     if (!latest || latest->change.id != id)
       return fail_with(Error::kConflict, "Somebody else has changed the maintenance of " + app,
                        fmt::format("To see who, run \"terrace apps history {}\".", app));

@@ -54,18 +54,13 @@ class RequestWait {
       if (app->is_ended) ended = *app;
       if (app->is_ended) return Poll::kDone;
     } else {
-      const DesiredApp desired = TRY(apps_.run("Reading the desired state", kDesiredApp.of(app_).read(apps_.store())))
-                                     .value.value_or(DesiredApp());
-      follow_joined(desired);
-      if (desired.withdrawn && desired.withdrawn->request == request_)
-        return fail_with(Error::kConflict, "This request was cancelled by " + desired.withdrawn->who,
-                         app_ + " stays as it was.");
-      if (desired.request != request_)
-        return fail_with(Error::kConflict,
-                         fmt::format("This request was superseded by {}, from {}",
-                                     pending_change(app_, desired).title(), desired.who),
-                         fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
-      if (desired.is_removed && app == nullptr && !report.time.empty()) return Poll::kDone;
+      const Stored<AppChanges> stored =
+          TRY(apps_.run("Reading the desired state", kDesiredApp.of(app_).read(apps_.store())));
+      const AppChanges changes = as_reported(stored.value.value_or(AppChanges()), app);
+      TRY(follow_changes(changes));
+      const DesiredApp expected = changes.expected();
+      if (expected.is_removed && app == nullptr && !report.time.empty() && expected.request == request_)
+        return Poll::kDone;
     }
     const Duration elapsed = apps_.cluster.now() - started_;
     if (elapsed >= (report.time.empty() ? kFirstReportGracePeriod : kReportGracePeriod))
@@ -92,17 +87,28 @@ class RequestWait {
                        app_);
   }
 
-  // Goes on with the later request that completes this one.
-  void follow_joined(const DesiredApp& desired) {
-    if (!desired.joined || !desired.joined->earlier.contains(request_)) return;
-    if (desired.withdrawn && desired.withdrawn->request == desired.joined->request &&
-        desired.withdrawn->back_to == request_)
-      return;  // this one had begun, and goes on alone
-    request_ = desired.joined->request;
-    if (desired.request != request_) return;
-    const PendingRequest later = pending_change(app_, desired);
-    say_once(request_,
-             fmt::format("{} has added {} to this request. Both take effect together.", later.who, later.title()));
+  // Goes on with the later request that completes this one. Fails if this one will not take effect.
+  Status<> follow_changes(const AppChanges& changes) {
+    if (changes.find_waiting(request_) != nullptr || changes.accepted.request == request_) return {};
+    if (const DroppedChange* dropped = changes.find_dropped(request_)) {
+      if (!dropped->refusal.empty()) return refuse("The swarm leader has refused this request", dropped->refusal);
+      return fail_with(Error::kConflict, "This request was cancelled by " + dropped->cancelled_by,
+                       "It has not changed " + app_ + ".");
+    }
+    const DesiredApp expected = changes.expected();
+    for (const DesiredApp* each : {&changes.accepted, &expected}) {
+      if (!each->joined || each->joined->request != each->request || !each->joined->earlier.contains(request_))
+        continue;
+      request_ = each->request;
+      const PendingRequest later = pending_change(app_, *each);
+      say_once(request_,
+               fmt::format("{} has added {} to this request. Both take effect together.", later.who, later.title()));
+      return {};
+    }
+    return fail_with(
+        Error::kConflict,
+        fmt::format("This request was superseded by {}, from {}", pending_change(app_, expected).title(), expected.who),
+        fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
   }
 
   // Reports the requests that this one waits for. Returns its state.
@@ -217,15 +223,11 @@ std::string state_after_failure(const AppReport& app, const std::string& secret)
   return "There is no other version to roll back to, so this version stays deployed.";
 }
 
-// Returns the last run of the migration that has failed the version, or null.
+// Returns the run of the migration that has failed the version, or null.
 const Run* failed_migration(const AppReport& app) {
   if (!app.runs) return nullptr;
-  const auto last = std::find_if(app.runs->rbegin(), app.runs->rend(), [&](const Run& each) {
-    return each.kind == RunKind::kMigration && app.why.starts_with(fmt::format("the migration {} ", each.service));
-  });
-  const bool is_cause = last != app.runs->rend() && last->version == app.failed && !last->is_active() &&
-                        last->state != RunState::kSucceeded && app.why.find(last->why) != std::string::npos;
-  return is_cause ? &*last : nullptr;
+  const auto found = std::ranges::find(*app.runs, app.failed_run, &Run::id);
+  return found == app.runs->end() ? nullptr : &*found;
 }
 
 }  // namespace

@@ -62,29 +62,33 @@ Status<> remove_long_login(const Apps& apps, const Json& auths, const std::strin
   return {};
 }
 
-// If the running version holds the secret, the parameter's version `stored` takes a new version.
+// `stored` is the parameter's new version. Any version that waits may be the one that runs in the end.
 Result<std::optional<AppRequest>> deploy_secret(Apps& apps, const std::string& app, const std::string& key,
                                                 const std::string& stored) {
-  DesiredApp before = TRY(apps.read_desired(app));
+  const AppChanges read = TRY(apps.read_changes(app));
   const AppsReport report = TRY(apps.report());
-  apps.follow_report(report, app, before);
-  std::optional<app::StoredVersion> running = TRY(apps.read_version(app, before.is_removed ? "" : before.version));
-  if (!running || !uses_secret(apps, app, running->version, key)) {
+  const AppReport* running = find_app(report, app);
+  const AppChanges changes = as_reported(read, running);
+  std::set<std::string> versions = changes.versions();
+  if (running != nullptr && running->state != AppState::kRemoving) versions.insert(running->version);
+  if (running == nullptr && changes.expected().is_removed) versions.clear();
+  bool is_used = false;
+  for (const std::string& name : versions) {
+    const std::optional<app::StoredVersion> version = TRY(apps.read_version(app, name));
+    is_used = is_used || (version && uses_secret(apps, app, version->version, key));
+  }
+  if (!is_used) {
     notify_swarm_leader(apps.cluster, apps.reporter);
     return std::optional<AppRequest>();
   }
-  TRY(check_not_left_stopped(report, app));
-  std::optional<std::string> holder;
-  if (running->version.secrets.contains(key)) {
-    running->version.secrets[key] = stored;
-    holder = TRY(apps.add_version(app, before.version, running->version));
-  }
+  TRY(check_not_half_restored(report, app));
+  const SecretVersions values = {{key, stored}};
   const std::string id =
-      TRY(apps.update_desired(app, apps.new_change("secret", key), [&](DesiredApp& desired) -> Status<> {
-        if (desired.is_removed || (holder && desired.request != before.request))
-          return refuse("Somebody else has changed " + app, "Set the secret again.");
-        if (holder) desired.version = *holder;
-        return {};
+      TRY(apps.send_change(app, apps.new_change("secret", key), [&](const DesiredApp& expected) -> Result<AppChange> {
+        std::string holder = TRY(apps.run("Sending the application",
+                                          app::add_holder(apps.store(), app, expected.version, values, apps.cluster.who,
+                                                          rfc3339(apps.cluster.loop.clock().wall()))));
+        return AppChange{.secrets = NewSecrets{values, expected.version, std::move(holder)}};
       }));
   return std::optional(
       AppRequest{app, id, fmt::format("{} of {} is set. Deploying it to the services that use it", key, app), key});

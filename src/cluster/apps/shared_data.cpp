@@ -48,10 +48,9 @@ Result<StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const s
        TRY(apps.run("Listing the applications", apps.store().list_keys(kDesiredApp.prefix())))) {
     const std::string name = kDesiredApp.names_in(key).value_or(std::vector{own}).front();
     if (name == own) continue;
-    const Stored<DesiredApp> stored = TRY(
+    const Stored<AppChanges> stored = TRY(
         apps.run("Reading the desired state of " + name, kDesiredApp.of(name).read(apps.store(), IfDamaged::kNoValue)));
-    std::set<std::string> versions;
-    if (stored.value && !stored.value->is_removed) versions.insert(stored.value->version);
+    std::set<std::string> versions = stored.value.value_or(AppChanges()).versions();
     if (const AppReport* running = find_app(report, name)) versions.insert(running->version);
     Secrets secrets;
     for (const std::string& each : secret_keys) {

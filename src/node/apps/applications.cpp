@@ -1,11 +1,11 @@
 #include "node/apps/applications.h"
 
 #include "app/admission/image_fit.h"
-#include "node/apps/announcement.h"
 #include "node/apps/runs/secret_users.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/stalled_updates.h"
+#include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -45,7 +45,7 @@ Applications::Applications(const Parts& parts)
       data_({parts.loop, tasks_, parts.random, parts.client, parts.store, parts.docker, parts.settings, stacks_,
              observed_, desired_, volumes_, runs_, parts.log, parts.hurry, parts.processes,
              join_path(parts.root, "run/docker.sock")}),
-      inbox_({parts.store, desired_, observed_, history_, runs_, data_, parts.log}),
+      inbox_({parts.store, desired_, observed_, runs_, data_, parts.log}),
       database_effects_({parts.client, parts.network, parts.store, parts.processes, parts.random, *parts.activity,
                          parts.settings, join_path(parts.root, "run/docker.sock")}),
       databases_(parts.clock, tasks_, parts.store, database_effects_, parts.log),
@@ -111,13 +111,19 @@ Task<void> Applications::reconcile() {
   const DataBook* jobs = data_.is_loaded() ? &data_.book() : nullptr;
   if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(jobs));
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
+    desired_.catch_up(observed_);
+    if (reloaded.ok() && *reloaded) co_await record_history();  // a new change may not outlast this pass
     co_await change_applications(was_busy);
-    co_await run_stage("recording the history",
-                       history_.reconcile(data_.is_loaded() ? &data_.book() : nullptr, databases_.book()));
+    co_await record_history();
   } else if (unreadable_.empty() && !(desired_.error() && needs_operator(*desired_.error()))) {
     co_return;  // the next pass may know everything
   }
   co_await run_stage("publishing the applications' state", publish());
+}
+
+Task<void> Applications::record_history() {
+  co_await run_stage("recording the history",
+                     history_.reconcile(data_.is_loaded() ? &data_.book() : nullptr, databases_.book()));
 }
 
 Task<bool> Applications::has_new_work() {
@@ -125,7 +131,7 @@ Task<bool> Applications::has_new_work() {
 }
 
 Task<void> Applications::change_applications(bool was_busy) {
-  co_await run_stage("cancelling deploys", inbox_.withdraw_deploys());
+  co_await run_stage("cancelling deploys", inbox_.cancel_changes());
   const bool has_runs = runs_.is_loaded() && inbox_.was_read();
   if (has_runs) co_await run_stage("the runs", runs_.reconcile(data_, inbox_.for_runs()));
   if (has_runs && data_.is_loaded() && stacks_.is_current())
@@ -133,12 +139,8 @@ Task<void> Applications::change_applications(bool was_busy) {
   co_await run_stage("deleting requests", inbox_.delete_handled());
   const RunBook* runs = runs_.is_loaded() ? &runs_.book() : nullptr;
   if (!was_busy) co_await run_stage("the tasks that have ended", endings_.reconcile(data_.held_apps()));
-  if (!was_busy && stacks_.is_current()) {
-    std::set<std::string> held = data_.held_apps();
-    held.merge(inbox_.deferred_apps());
-    held.merge(data_.half_restored_apps());  // or else the next password of its database would start it
-    co_await run_stage("the applications", deployer_.reconcile(runs, std::move(held), proxies()));
-  }
+  if (!was_busy && stacks_.is_current())
+    co_await run_stage("the applications", deployer_.reconcile(runs, inbox_.for_deploys(), proxies()));
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
@@ -173,11 +175,10 @@ Task<Status<>> Applications::add_maintenance(Routes& routes) {
       announced = std::move(*parsed);
   }
   for (auto& [name, route] : routes) {
-    const auto desired = desired_.apps().find(route.app);
-    if (desired == desired_.apps().end()) {
+    const DesiredApp* desired = desired_.find(route.app);
+    if (desired == nullptr) {
       route.maintenance = announced[name].maintenance;
-    } else if (const auto& maintenance = desired->second.maintenance;
-               maintenance && desired->second.is_in_maintenance()) {
+    } else if (const auto& maintenance = desired->maintenance; maintenance && maintenance->is_on) {
       route.maintenance = maintenance->page.size() > kMaxMaintenancePageBytes ? "" : maintenance->page;
     }
   }

@@ -75,6 +75,7 @@ class Applications {
   // The same for a stage that reads a record. An error that needs an operator goes into the report.
   Task<bool> run_reading_stage(const char* subject, Task<Status<>> stage);
   Task<void> change_applications(bool was_busy);
+  Task<void> record_history();
   void add_unreadable(AppsReport& report) const;
   Task<Status<>> publish();
   Task<Status<>> announce_routes();

@@ -54,7 +54,7 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
       report.problems.push_back(left_alone(name, kDesiredApp.of(name).lost()));
     const std::vector<ServiceView> services = observed.services(name);
     const AppRecord* record = observed.record(name);
-    report.applications.push_back(report_of(name, has_request ? desired.apps().at(name) : DesiredApp(),
+    report.applications.push_back(report_of(name, has_request ? *desired.find(name) : DesiredApp(),
                                             record ? *record : record_from(services), services));
   }
   for (const Service& service : observed.docker().services) {

@@ -16,13 +16,13 @@ from polling import until
 SHOP = "services: {web: {image: 'web:%d'}}"
 
 
-class Cancel(apps_test.AppsCase):
-    def setUp(self) -> None:
-        self.until_published()
-        self.apps("deploy", self.app("shop", SHOP % 1))
-
+class RequestsCase(apps_test.AppsCase):
     def as_json(self, *words: object) -> Any:
         return json.JSONDecoder().raw_decode((said := self.apps(*words, "-json"))[said.index("{") :])[0]
+
+    def send(self, *words: object) -> str:
+        """Sends a change, and returns its ID."""
+        return str(self.as_json(*words, "-detach")["request"][:8])
 
     def requests(self) -> dict[str, dict[str, Any]]:
         return {each["id"]: each for each in self.as_json("status", "shop").get("requests", [])}
@@ -34,6 +34,12 @@ class Cancel(apps_test.AppsCase):
             yield
         finally:
             self.node.process.send_signal(signal.SIGCONT)
+
+
+class Cancel(RequestsCase):
+    def setUp(self) -> None:
+        self.until_published()
+        self.apps("deploy", self.app("shop", SHOP % 1))
 
     def start_endless_run(self) -> tuple[str, dict[str, Any]]:
         """Returns the run's ID and its task."""
@@ -108,13 +114,14 @@ class Cancel(apps_test.AppsCase):
                 first = wanted()["request"][:8]
                 self.assertIn(first, self.apps("scale", "-detach", "shop", f"web={version}"))
                 last = self.as_json("restart", "-detach", "shop")["request"][:8]
-                self.assertIn(f"terrace apps cancel shop {last}", self.fails(1, "cancel", "shop", first))
+                self.assertIn(f"terrace apps cancel shop {last}", self.fails(1, "cancel", "shop"))
                 if is_cancelled:
-                    self.apps("cancel", "-detach", "shop", last)
+                    self.apps("cancel", "-detach", "shop", first)
             said = deploy.communicate(timeout=60)[0]
             self.assertEqual((deploy.returncode, "cancelled" in said), (is_cancelled, is_cancelled), said)
+            until("the others have ended", lambda: not self.requests(), 60)
             (web,) = self.state("shop")["services"]
-            self.assertEqual((web["image"].partition("@")[0], web["running"]), ("web:3", 3))
+            self.assertEqual((web["image"].partition("@")[0], web["running"]), ("web:3", version))
         self.apps("scale", "shop", "web=file")
 
     def test_a_scale_does_not_take_the_place_of_a_removal(self) -> None:

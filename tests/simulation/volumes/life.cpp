@@ -27,9 +27,10 @@ constexpr std::array kApps = {"shop", "staging"};
 
 }  // namespace
 
-Life::Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(LifeChaos&))
+Life::Life(uint64_t seed, LeaderPolicy policy, bool trace, void (*focus)(LifeChaos&))
     : Scenario(seed, trace),
-      chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8, one_of(*this, std::array{0.0, 0.05, 0.2})},
+      chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8, one_of(*this, std::array{0.0, 0.05, 0.2}),
+             one_of(*this, std::array{0.0, 0.0, 0.3})},
       policy_(policy) {
   if (focus != nullptr) focus(chaos_);
   leader_.failure_rate = chaos_.fault_rate;
@@ -42,16 +43,20 @@ Life::Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(L
 
 // ---- Time and faults ------------------------------------------------------------------------------------------------
 
+void Life::terminate(const std::string& instance) {
+  // No application has had these, so terrace has nobody to tell.
+  for (const VolumeReport& each : node::volume_reports(leader_.view())) {
+    if (each.is_found && each.instance == instance && each.name == kExternalVolume) judge_.excuse(each.name);
+  }
+  swarm_.replace_worker(instance);
+}
+
 void Life::suffer() {
   ++faults_;
   docker::SwarmNode& node = swarm_.docker.nodes.at(draw_below(static_cast<int>(swarm_.docker.nodes.size())));
   const int kind = draw_below(8);
   if (kind < 2) {
-    // No application has had these, so terrace has nobody to tell.
-    for (const VolumeReport& each : node::volume_reports(leader_.view())) {
-      if (each.is_found && each.instance == node.id && each.name == kExternalVolume) judge_.excuse(each.name);
-    }
-    swarm_.replace_worker(std::string(node.id));
+    terminate(std::string(node.id));
   } else if (kind < 4) {
     say(node.id + " is down");
     node.state = docker::SwarmNode::State::kDown;
@@ -65,13 +70,13 @@ void Life::suffer() {
 void Life::compete() {
   ++faults_;
   const std::vector<PendingRequest> pending = leader_.queue().requests;
-  const int kind = draw_below(10);
+  const int kind = draw_below(13);
   if (kind < 4 && !pending.empty()) {
     const PendingRequest request = one_of(*this, pending);
     if (!leader_.cancel(request)) return;
     note("cancel", "");
     say("  " + request.title());
-    if (request.type == PendingRequest::kChange) removed_.erase(request.app);
+    if (request.kind == "remove") removed_.erase(request.app);
   } else if (kind < 6 && !leader_.backups["shop"].empty()) {
     const Result<DataRequest> request = restore_request(one_of(*this, leader_.backups["shop"]), "shop", {});
     if (request.ok()) say("a rival restores: " + send(*request));
@@ -79,11 +84,11 @@ void Life::compete() {
     say("a rival backs up: " + send({DataJobKind::kBackup, "shop"}));
   } else if (kind == 8 && leader_.records.contains("shop")) {
     say("a rival deploys");
-    DesiredApp desired;
-    desired.version = leader_.records.at("shop").target.version;
-    send("shop", desired);
+    send("shop", "deploy", {.version = NewVersion{leader_.records.at("shop").target.version}});
   } else if (kind == 9) {
     remove("shop");
+  } else if (kind > 9 && !leader_.desired["shop"].expected().is_removed) {
+    say("a rival restarts: " + send("shop", "restart", {}));
   }
 }
 
@@ -91,15 +96,16 @@ int64_t Life::sending_time() {
   return sent_ = std::max(sent_ + 1, swarm_.now * 1000);
 }
 
-// A command keeps what it does not change.
-void Life::send(const std::string& app, DesiredApp desired) {
-  if (desired.request.empty()) desired.request = std::to_string(++ids_);
-  if (desired.version.empty()) desired.version = leader_.desired[app].version;
-  desired.job = leader_.desired[app].job;
-  desired.sent = sending_time();
-  desired.change = {desired.request, desired.is_removed ? "remove" : "deploy", "", desired.sent / 1000};
-  removed_.erase(app);
-  leader_.desired[app] = std::move(desired);
+std::string Life::send(const std::string& app, const std::string& action, AppChange change) {
+  std::string id = std::to_string(++ids_);
+  change.sent = sending_time();
+  change.change = {id, action, "", change.sent / 1000};
+  change.restarts[id] = "";
+  const DataJob* job = node::active_job(leader_.book, app);
+  requests_judge_.send(app, change.change, job != nullptr && job->id == requests_judge_.stopped_by(app));
+  if (change.version) removed_.erase(app);
+  leader_.desired[app].waiting.push_back(std::move(change));
+  return id;
 }
 
 std::string Life::send(DataRequest request) {
@@ -113,17 +119,16 @@ std::string Life::send(DataRequest request) {
 
 void Life::remove(const std::string& app) {
   say("remove " + app);
-  DesiredApp desired;
-  desired.is_removed = true;
-  send(app, desired);
+  send(app, "remove", {.removes = true});
   removed_.insert(app);
 }
 
 // All requests have ended.
 void Life::check_requests() {
+  requests_judge_.check_all_ended();
   for (const docker::Service& service : swarm_.docker.services) {
     if (removed_.contains(service.app)) violated("the removal of " + service.app + " is undone");
-    if (service.labels.contains(docker::kStoppedLabel) && !node::left_stopped_apps(leader_.book).contains(service.app))
+    if (service.labels.contains(docker::kStoppedLabel) && !requests_judge_.must_stay_stopped(service.app))
       violated(service.full_name + " stays stopped");
   }
   for (const DataJob& job : leader_.book.jobs) {
@@ -133,18 +138,26 @@ void Life::check_requests() {
 }
 
 void Life::tick() {
+  if (!calm_ && rivalries_ < kMaxRivalries && draw() < chaos_.rival_rate) {
+    ++rivalries_;
+    compete();
+  }
   swarm_.now += kPassSeconds;
   for (docker::SwarmNode& node : swarm_.docker.nodes) {
     if (node.is_down() && draw() < 0.4) node.state = docker::SwarmNode::State::kReady;
   }
   if (!calm_ && draw() < chaos_.fault_rate) suffer();
-  if (!calm_ && rivalries_ < kMaxRivalries && draw() < chaos_.rival_rate) {
-    ++rivalries_;
-    compete();
+  for (const DataJob& job : leader_.book.jobs) {
+    if (calm_ || !job.is_active() || job.step().kind != DataStep::kSwap || draw() >= chaos_.swap_loss_rate) continue;
+    ++faults_;
+    if (swarm_.disks.contains(job.step().place.name)) terminate(job.step().place.name);
   }
   swarm_.schedule();
   if (chaos_.reports_volumes) swarm_.report_volumes();
   leader_.pass();
+  for (const docker::Service& service : swarm_.docker.services) {
+    if (service.replicas > 0) requests_judge_.use_data(service.app, service.full_name + " runs");
+  }
 }
 
 void Life::settle() {
@@ -179,20 +192,20 @@ void Life::check_paths(const std::string& app, const app::VolumeUsers& before, c
 bool Life::roll_out(const std::string& command, const std::string& app, const AppTarget& target,
                     std::set<std::string> empty) {
   say(fmt::format("{} {}: version {}, scales {}, empty {}", command, app, target.version, target.scales, empty));
-  DesiredApp desired;
-  desired.request = std::to_string(++ids_);
-  desired.version = target.version;
-  desired.scales = target.scales;
-  desired.migrates = command != "scale";
-  desired.empty_volumes = {desired.request, empty};
+  AppChange change{.scales = target.scales};
+  if (command != "scale") change.version = NewVersion{.name = target.version, .migrates = true, .empty_volumes = empty};
+  for (const docker::Service* service : leader_.view().services_of(app)) change.unscaled.insert(service->name);
+  for (const auto& [service, count] : leader_.desired[app].expected().scales) change.unscaled.insert(service);
+  for (const auto& [service, count] : target.scales) change.unscaled.erase(service);
   const app::VolumeUsers before = app::users_in(swarm_.docker.services, app);
   empty.merge(app::volumes_of(before));
   for (const auto& [instance, volumes] : swarm_.disks) {
     for (const auto& [name, mark] : volumes) empty.insert(name);
   }
   requested_[app] = target;
-  send(app, desired);
+  const std::string id = send(app, command == "create" ? "deploy" : command, std::move(change));
   settle();
+  if (leader_.desired[app].find_dropped(id) != nullptr) return note(command, "it is dropped");
   if (faults_ == 0) check_paths(app, before, empty);
   return note(command, leader_.records.contains(app) ? leader_.records.at(app).why : "it is removed");
 }
@@ -307,6 +320,7 @@ void Life::recreate_cluster() {
   }
   for (const docker::SwarmNode& node : std::vector(swarm_.docker.nodes)) swarm_.replace_worker(node.id);
   swarm_.rebuild();
+  requests_judge_.forget();
   leader_.desired.clear();
   leader_.requests.clear();
   leader_.records.clear();

@@ -14,23 +14,25 @@ struct LifeChaos {
   double fault_rate = 0;        // in each pass
   bool reports_volumes = true;  // the workers' agents are new
   double rival_rate = 0;        // in each pass
+  double swap_loss_rate = 0;    // in each pass in which a restore replaces files: that node is terminated
 };
 
 class Life final : public Scenario {
  public:
-  Life(uint64_t seed, node::VolumePolicy policy, bool trace, void (*focus)(LifeChaos&) = nullptr);
+  Life(uint64_t seed, LeaderPolicy policy, bool trace, void (*focus)(LifeChaos&) = nullptr);
   std::vector<std::string> run();
 
   std::map<std::string, int> successes;  // by command
 
  private:
   void tick();
+  void terminate(const std::string& instance);
   void suffer();
   void compete();
   void settle();
   void check_requests();
   int64_t sending_time();
-  void send(const std::string& app, DesiredApp desired);
+  std::string send(const std::string& app, const std::string& action, AppChange change);
   std::string send(DataRequest request);
   void remove(const std::string& app);
   void take_command();
@@ -51,10 +53,11 @@ class Life final : public Scenario {
   void recreate_cluster();
 
   LifeChaos chaos_;
-  node::VolumePolicy policy_;
+  LeaderPolicy policy_;
   Judge judge_{*this};
   ModelSwarm swarm_{*this, judge_};
-  ModelLeader leader_{*this, judge_, swarm_, policy_};
+  RequestJudge requests_judge_{*this};
+  ModelLeader leader_{*this, judge_, requests_judge_, swarm_, policy_};
   nlohmann::json project_;
   std::map<std::string, AppTarget> requested_;  // last, by application
   std::string error_;                           // of the last command

@@ -7,6 +7,7 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/cron.h"
+#include "node/apps/data/job_stops.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/deploy/lock_ports.h"
@@ -27,8 +28,9 @@ std::optional<node::StepResult> done_if(bool is_done) {
 
 }  // namespace
 
-ModelLeader::ModelLeader(Scenario& scenario, Judge& judge, ModelSwarm& swarm, node::VolumePolicy policy)
-    : scenario_(scenario), judge_(judge), swarm_(swarm), policy_(policy) {
+ModelLeader::ModelLeader(Scenario& scenario, Judge& judge, RequestJudge& requests_judge, ModelSwarm& swarm,
+                         LeaderPolicy policy)
+    : scenario_(scenario), judge_(judge), requests_judge_(requests_judge), swarm_(swarm), policy_(policy) {
   stacks_.backups = {"bucket", "region", "off", 100, 60, ""};
 }
 
@@ -61,6 +63,10 @@ void ModelLeader::hand_over() {
   const VolumeLedger stored = node::take_over_homes(from_text<VolumeLedger>(to_text(ledger)).value());
   if (stored != ledger) scenario_.violated("the ledger changes when it is stored and read");
   book = from_text<DataBook>(to_text(book)).value();
+  for (const auto& [app, changes] : desired) {
+    if (from_text<AppChanges>(to_text(changes)).value() != changes)
+      scenario_.violated("the changes of " + app + " differ when they are stored and read");
+  }
   is_new_ = true;
 }
 
@@ -85,14 +91,25 @@ node::RequestQueue ModelLeader::queue() const {
 bool ModelLeader::cancel(const PendingRequest& request) {
   if (!request.why_final.empty()) return false;
   if (request.type == PendingRequest::kJob) return cancels_.insert(request.id).second;
-  const AppRecord* record = records.contains(request.app) ? &records.at(request.app) : nullptr;
-  desired[request.app] = node::without_request(desired.at(request.app), record, {}, "a rival");
+  AppChanges& changes = desired.at(request.app);
+  while (!policy_.cancel_singly && changes.waiting.front().change.id != request.id)
+    changes.waiting.erase(changes.waiting.begin());
+  drop_change(changes, {request.id, "a rival"});
+  requests_judge_.cancel(request.id);
   return true;
 }
 
-void ModelLeader::note_effect(const PendingRequest& request) {
-  if (std::exchange(last_effects_[request.app], request.sent) > request.sent)
-    scenario_.violated(request.title() + " takes effect after a later request");
+void ModelLeader::accept(const std::string& app, size_t count, const AppStop& stop) {
+  AppChanges& changes = desired.at(app);
+  if (records.contains(app)) note_outcome(changes, last_rollout(records.at(app)));
+  accept_changes(changes, count, policy_.refuse_while_stopped ? node::refusal_of(app, stop) : nullptr);
+  show_changes(app);
+}
+
+// Each change leaves its ID among the restarts.
+void ModelLeader::show_changes(const std::string& app) {
+  for (const DroppedChange& each : desired.at(app).dropped) requests_judge_.refuse(each.id);
+  for (const auto& [id, mark] : desired.at(app).accepted.restarts) requests_judge_.apply(id);
 }
 
 void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted) {
@@ -101,7 +118,8 @@ void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted
   const DataJob* job = node::active_job(book, app);
   const bool is_for_job = job != nullptr && (job->has_replaced || job->step().kind == DataStep::kRedeploy ||
                                              !job->request.first.version.empty());
-  if (view().is_settled(app) && !is_for_job && wanted.request != wanted.job) note_effect(pending_change(app, wanted));
+  if (view().is_settled(app) && !is_for_job && wanted.request != wanted.job)
+    requests_judge_.note_effect(pending_change(app, wanted));
   if (wanted.is_removed) {
     records.erase(app);
     return swarm_.remove_services(app, {});
@@ -129,6 +147,9 @@ void ModelLeader::label_nodes(const app::VolumeUsers& users, bool prunes) {
 
 void ModelLeader::submit(const std::string& app, const AppRecord& record, const app::VolumeUsers& users) {
   const app::Composition& version = versions.at(record.target.version);
+  const DesiredApp& accepted = desired[app].accepted;
+  const bool is_stopped =
+      policy_.stop_in_new_swarm && node::stays_stopped(node::stops_of(book, desired)[app], accepted);
   label_nodes(users, false);
   for (const auto& [name, service] : app::read_services(version)) {
     const uint64_t replicas = record.target.scales.contains(name) ? record.target.scales.at(name) : service.replicas;
@@ -136,9 +157,10 @@ void ModelLeader::submit(const std::string& app, const AppRecord& record, const 
     spec["Labels"].update({{docker::kStackLabel, app}, {docker::kDeployLabel, "d"}});
     if (service.is_idle()) spec["Labels"][docker::kIdleLabel] = "true";
     if (service.mode == docker::ServiceMode::kReplicatedJob) {
-      spec["Mode"]["ReplicatedJob"]["TotalCompletions"] = replicas;
+      spec["Mode"]["ReplicatedJob"]["TotalCompletions"] = is_stopped ? 0 : replicas;
     } else {
-      spec["Mode"]["Replicated"]["Replicas"] = service.is_idle() ? 0 : replicas;
+      spec["Mode"]["Replicated"]["Replicas"] = service.is_idle() || is_stopped ? 0 : replicas;
+      if (is_stopped && !service.is_idle()) spec["Labels"][docker::kStoppedLabel] = std::to_string(replicas);
     }
     nlohmann::json& task = spec["TaskTemplate"];
     for (const docker::Mount& each : app::mounts_in(app, version, service).mounts)
@@ -155,7 +177,9 @@ void ModelLeader::submit(const std::string& app, const AppRecord& record, const 
   }
   swarm_.remove_services(app, version.document.at("services"));
   for (const docker::Service* service : view().services_of(app)) {
-    if (desired[app].migrates && service->labels.contains(compose::kMigrationLabel)) run(*service);
+    if (!accepted.migrates || is_stopped || !service->labels.contains(compose::kMigrationLabel)) continue;
+    requests_judge_.use_data(app, service->full_name + " migrates");
+    run(*service);
   }
 }
 
@@ -180,7 +204,7 @@ void ModelLeader::roll_out(const std::string& app, AppRecord& record) {
   if (swarm_.now - record.since > kRolloutSeconds) return fail_rollout(record, "its tasks wait");
   if (record.deploy.empty()) {
     const node::PlacementRequest request =
-        node::placement_request(app, versions.at(record.target.version), desired[app], record);
+        node::placement_request(app, versions.at(record.target.version), desired[app].accepted, record);
     const auto placed = node::place_rollout(view(), ledger, request, {});
     if (!placed.ok() && !placed.error().is_retryable) {
       record.missing_volumes = placed.error().missing_volumes;
@@ -236,7 +260,10 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
       snapshots[id].marks[volume] = mark;
       snapshots[id].lines[volume] = judge_.lines_of(volume);
     }
-    if (step.kind == DataStep::kSwap) replace_files(*std::ranges::find(step.copies, volume, &RestoredCopy::name), mark);
+    if (step.kind != DataStep::kSwap) continue;
+    const RestoredCopy& copy = *std::ranges::find(step.copies, volume, &RestoredCopy::name);
+    replace_files(copy, mark);
+    requests_judge_.swap(job.request.app, copy.source + " " + copy.snapshot);
   }
   if (fails) return Failure{std::string("the node's disk is full")};
   return std::optional(node::StepResult{.snapshot = id});
@@ -245,8 +272,9 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
 ModelLeader::Progress ModelLeader::change_request(const DataJob& job) {
   const std::string& app = job.request.app;
   const node::DeployProgress progress =
-      TRY(node::follow_deploy(view(), job, desired.contains(app) ? desired.at(app) : DesiredApp()));
+      TRY(node::follow_deploy(view(), job, desired.contains(app) ? desired.at(app) : AppChanges()));
   if (progress.request) desired[app] = *progress.request;
+  if (progress.request) show_changes(app);
   return done_if(progress.is_done);
 }
 
@@ -257,7 +285,8 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
     return Failure{std::string("it was cancelled")};
   }
   const bool is_ordered = job.step().kind == DataStep::kSwap || job.step().kind == DataStep::kSave;
-  if (is_ordered && job.request.first.version.empty()) note_effect(pending_job(job.id, job.request));
+  if (is_ordered && job.request.first.version.empty()) requests_judge_.note_effect(pending_job(job.id, job.request));
+  if (job.step().kind == DataStep::kSwap) requests_judge_.begin_swap(app, job.id, job.request.copies.value().size());
   switch (job.step().kind) {
     case DataStep::kPrepare:
       return done_if(view().is_settled(app) && !is_new_);
@@ -266,7 +295,8 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
     case DataStep::kStop:
       return done_if(node::are_tasks_stopped(view(), job));
     case DataStep::kRecord:
-      if (job.backup.version.empty()) job.backup.version = desired.at(app).version;  // it is removed
+      if (job.backup.version.empty()) job.backup.version = desired.at(app).accepted.version;  // it is removed
+      if (job.request.kind == DataJobKind::kBackup) requests_judge_.use_data(app, "a backup is taken");
       if (std::ranges::count(backups[app], job.backup) == 0) backups[app].push_back(job.backup);
       return done_if(true);
     case DataStep::kSwitch:
@@ -286,6 +316,7 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
 
 void ModelLeader::take_steps() {
   const std::set<std::string> deferred = queue().deferred_jobs;
+  node::end_stops(view(), desired, book);
   for (const std::string& id : std::exchange(cancels_, {})) node::cancel_job(view(), requests, book, id, "a rival");
   for (DataJob& job : book.jobs) {
     if (!job.is_active()) continue;
@@ -311,11 +342,13 @@ void ModelLeader::pass() {
   obstacles_ = node::update_ledger(view(), &book, next);
   store(std::move(next));
   take_steps();
-  const std::set<std::string> deferred = queue().deferred_apps;
-  for (const auto& [app, wanted] : desired) {
-    const DataJob* job = node::active_job(book, app);
-    if (deferred.contains(app) || (job != nullptr && node::holds_app(*job, &wanted))) continue;
-    begin_request(app, wanted);
+  node::RequestQueue turns = queue();
+  AppStops stops = node::stops_of(book, desired);
+  for (const auto& [app, changes] : desired) {
+    if (stops[app].is_held || (policy_.await_turn && turns.deferred_apps.contains(app))) continue;
+    if (const size_t due = policy_.await_turn ? turns.due_changes[app] : changes.waiting.size(); due > 0)
+      accept(app, due, stops[app]);
+    begin_request(app, changes.accepted);
     if (records.contains(app)) roll_out(app, records.at(app));
   }
   hold_services();

@@ -9,6 +9,7 @@
 #include "node/apps/inbox/queue.h"
 #include "node/apps/volumes/ledger.h"
 #include "simulation/volumes/model_swarm.h"
+#include "simulation/volumes/request_judge.h"
 
 namespace terrace::simulation {
 
@@ -17,9 +18,17 @@ struct Snapshot {
   std::map<std::string, std::set<int>> lines;  // Judge::lines_of() at that time
 };
 
+// The mutations of the requests change what the leader does with the agent's decisions.
+struct LeaderPolicy : node::VolumePolicy {
+  bool await_turn = true;
+  bool cancel_singly = true;
+  bool stop_in_new_swarm = true;
+  bool refuse_while_stopped = true;
+};
+
 class ModelLeader {
  public:
-  ModelLeader(Scenario& scenario, Judge& judge, ModelSwarm& swarm, node::VolumePolicy policy);
+  ModelLeader(Scenario& scenario, Judge& judge, RequestJudge& requests_judge, ModelSwarm& swarm, LeaderPolicy policy);
 
   void pass();
   // Another node leads. It knows only the bucket, and the last one may not have stored its last step.
@@ -34,7 +43,7 @@ class ModelLeader {
   std::string warnings(const std::string& app) const;
 
   std::map<std::string, app::Composition> versions;
-  std::map<std::string, DesiredApp> desired;
+  AllChanges desired;
   AppRecords records;
   VolumeLedger ledger;
   DataBook book;
@@ -47,7 +56,8 @@ class ModelLeader {
   using Progress = Result<std::optional<node::StepResult>>;
 
   void store(VolumeLedger next);
-  void note_effect(const PendingRequest& request);
+  void accept(const std::string& app, size_t count, const AppStop& stop);
+  void show_changes(const std::string& app);
   void begin_request(const std::string& app, const DesiredApp& wanted);
   void roll_out(const std::string& app, AppRecord& record);
   void fail_rollout(AppRecord& record, const std::string& why) const;
@@ -62,11 +72,11 @@ class ModelLeader {
 
   Scenario& scenario_;
   Judge& judge_;
+  RequestJudge& requests_judge_;
   ModelSwarm& swarm_;
-  node::VolumePolicy policy_;
+  LeaderPolicy policy_;
   app::StackSettings stacks_;
-  std::set<std::string> cancels_;                // the IDs of jobs
-  std::map<std::string, int64_t> last_effects_;  // when their requests were sent, by application
+  std::set<std::string> cancels_;  // the IDs of jobs
   node::Obstacles obstacles_;
   std::set<std::string> told_;  // the sentences about lost data
   bool is_new_ = false;

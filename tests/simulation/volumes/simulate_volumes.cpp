@@ -13,7 +13,7 @@
 
 namespace {
 
-using terrace::node::VolumePolicy;
+using terrace::simulation::LeaderPolicy;
 using terrace::simulation::Life;
 using terrace::simulation::LifeChaos;
 
@@ -21,17 +21,31 @@ void without_faults(LifeChaos& chaos) {
   chaos = {.fault_rate = 0, .reports_volumes = false};
 }
 
-const terrace::simulation::Mutation<VolumePolicy, LifeChaos> kMutations[] = {
-    {"a restore pairs copies by the order of their nodes", [](VolumePolicy& policy) { policy.restore_by_copy = false; },
+void with_rivals(LifeChaos& chaos) {
+  chaos = {.rival_rate = 0.5};
+}
+
+void with_broken_restores(LifeChaos& chaos) {
+  chaos = {.fault_rate = 0.1, .rival_rate = 0.2, .swap_loss_rate = 0.5};
+}
+
+const terrace::simulation::Mutation<LeaderPolicy, LifeChaos> kMutations[] = {
+    {"a restore pairs copies by the order of their nodes", [](LeaderPolicy& policy) { policy.restore_by_copy = false; },
      without_faults, 4},
-    {"services that share a volume are placed one by one", [](VolumePolicy& policy) { policy.group_services = false; },
+    {"services that share a volume are placed one by one", [](LeaderPolicy& policy) { policy.group_services = false; },
      without_faults, 2},
-    {"a run does not take its node from the ledger", [](VolumePolicy& policy) { policy.hold_runs = false; },
+    {"a run does not take its node from the ledger", [](LeaderPolicy& policy) { policy.hold_runs = false; },
      without_faults, 2},
-    {"the ledger forgets a dropped volume", [](VolumePolicy& policy) { policy.keep_unused_copies = false; },
-     without_faults, 11},
-    {"a new volume hides earlier data", [](VolumePolicy& policy) { policy.wait_for_known_data = false; },
+    {"the ledger forgets a dropped volume", [](LeaderPolicy& policy) { policy.keep_unused_copies = false; },
+     without_faults, 12},
+    {"a new volume hides earlier data", [](LeaderPolicy& policy) { policy.wait_for_known_data = false; },
      without_faults, 5},
+    {"a change does not wait for its turn", [](LeaderPolicy& policy) { policy.await_turn = false; }, with_rivals, 1},
+    {"a cancel drops the earlier changes", [](LeaderPolicy& policy) { policy.cancel_singly = false; }, with_rivals, 19},
+    {"a new swarm starts half-restored data", [](LeaderPolicy& policy) { policy.stop_in_new_swarm = false; },
+     with_broken_restores, 8},
+    {"any change ends the stop", [](LeaderPolicy& policy) { policy.refuse_while_stopped = false; },
+     with_broken_restores, 24},
 };
 
 int run_lives(uint64_t count, uint64_t first) {
@@ -39,7 +53,7 @@ int run_lives(uint64_t count, uint64_t first) {
   std::map<std::string, int> successes;
   int failed = 0, faults = 0;
   for (uint64_t seed = first; seed < first + count && failed < 20; ++seed) {
-    Life life(seed, VolumePolicy(), false);
+    Life life(seed, LeaderPolicy(), false);
     const std::vector<std::string> violations = life.run();
     for (const auto& [command, times] : life.successes) successes[command] += times;
     faults += life.faults();
@@ -56,6 +70,6 @@ int run_lives(uint64_t count, uint64_t first) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  return terrace::simulation::run_command<Life, VolumePolicy>({argv + 1, argv + argc}, kMutations,
+  return terrace::simulation::run_command<Life, LeaderPolicy>({argv + 1, argv + argc}, kMutations,
                                                               {.scenarios = 20'000, .per_mutation = 300}, run_lives);
 }

@@ -247,11 +247,11 @@ TEST_F(FolderReaderTest, ReadsTheRepositoryAsTheCommandDoes) {
   const RepositoryView view = read_repository(files_, folder_ + "/app", [](const std::string&) { return Variables(); });
   EXPECT_THAT(view.problems, testing::ElementsAre(HasSubstr("outside the repository"), HasSubstr("port 22/tcp")));
   // An old agent has recorded the hash of the folder's files.
-  std::map<std::string, DesiredApp> desired;
-  desired["shop"].repository = version_of({{"compose.yaml", compose}});
+  AllChanges desired;
+  desired["shop"].accepted = {.repository = version_of({{"compose.yaml", compose}})};
   std::vector<std::string> problems;
   EXPECT_TRUE(changes_of(view, desired, true, &problems).empty());
-  EXPECT_EQ(changes_of(view, {}, true, &problems).at(0).desired.repository, desired["shop"].repository);
+  EXPECT_EQ(changes_of(view, {}, true, &problems).at(0).change.repository, desired["shop"].accepted.repository);
 }
 
 TEST(AppsFiles, HaveAVersionThatFollowsTheirContent) {

@@ -261,10 +261,10 @@ TEST_F(AppsController, DesiredStateReloadsAfterANotificationOrAMinute) {
   EXPECT_FALSE(refresh_after(seconds(3)));
   fake_.bucket[kAppsNotification.key] = "1";
   EXPECT_TRUE(refresh_after(seconds(1))) << "after activity, each pass polls the notification";
-  EXPECT_EQ(desired_.apps().at("shop").version, "v1");
+  EXPECT_EQ(desired_.find("shop")->version, "v1");
   request("shop", "v2");
   EXPECT_TRUE(refresh_after(minutes(1)));
-  EXPECT_EQ(desired_.apps().at("shop").version, "v2");
+  EXPECT_EQ(desired_.find("shop")->version, "v2");
   EXPECT_FALSE(refresh_after(minutes(2)));
   fake_.bucket[kAppsNotification.key] = "2";
   EXPECT_FALSE(refresh_after(seconds(2))) << "without activity, it is polled every three seconds";
@@ -488,9 +488,9 @@ TEST_F(AppsController, AFormerLeaderCannotOverwriteTheRecordsInTheBucket) {
 TEST_F(AppsController, DeployerDeletesTheRecordButKeepsTheVersions) {
   request("shop", "v1");
   deploy_pass();
-  DesiredApp removed = desired_.apps().at("shop");
+  DesiredApp removed = *desired_.find("shop");
   removed.is_removed = true;
-  ASSERT_TRUE(loop_.run(desired_.write("shop", removed)).ok());
+  ASSERT_TRUE(loop_.run(desired_.write("shop", {removed})).ok());
   deploy_pass();
   EXPECT_THAT(fake_.etcd, IsEmpty());
   EXPECT_TRUE(fake_.bucket.contains(kAppVersion.of("shop").of("v1").key));
@@ -511,7 +511,7 @@ TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRare
   ASSERT_TRUE(loop_.run(observed_.write_record("shop", AppRecord{})).ok());
   EXPECT_EQ(updates_after(minutes(1)), 0U) << "shop is deploying";
   EXPECT_THAT(warnings_of(rebalancer), IsEmpty());
-  fake_.etcd.clear();
+  ASSERT_TRUE(loop_.run(observed_.delete_record("shop")).ok());
   ASSERT_TRUE(loop_.run(observed_.write_record("blog", AppRecord{})).ok());
   EXPECT_EQ(updates_after(seconds(2)), 1U) << "another application's deploy does not matter";
   for (const int delay : {1, 2, 4, 8, 16, 30, 30}) {
@@ -598,6 +598,8 @@ TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {
   };
   request("shop", "v1");
   run_on_one_of_two_nodes();
+  refresh_after(seconds(0));
+  fake_.bucket_writes = 0;  // of the records
   EXPECT_EQ(writes_after(seconds(0)), 1);
   EXPECT_EQ(writes_after(seconds(29)), 1);
   EXPECT_EQ(writes_after(seconds(1)), 2);
@@ -630,7 +632,7 @@ TEST_F(AppsController, LogResponderRespondsAndDeletesOldResponses) {
   clock_.advance(minutes(60));
   responder.start();
   loop_.run(settle());
-  EXPECT_THAT(fake_.bucket, IsEmpty());
+  EXPECT_THAT(fake_.bucket, ElementsAre(testing::Key(kAppRecords.key)));
 }
 
 TEST_F(AppsController, AVersionThatBypassedTheCommandIsStillConfined) {

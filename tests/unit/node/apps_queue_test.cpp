@@ -20,7 +20,7 @@ struct QueueWorld {
   QueueWorld() {
     records["shop"].request = "first";
     records["shop"].phase = AppPhase::kRunning;
-    desired["shop"].request = "first";
+    desired["shop"].accepted = {.request = "first"};
     docker.services.emplace_back().app = "shop";
     docker.nodes.push_back({.id = "n", .state = SwarmNode::State::kReady});
   }
@@ -28,10 +28,9 @@ struct QueueWorld {
   // The ID of a request is its kind. All are sent within one second.
   void send(const std::string& kind) {
     ++sent;
-    if (kind == "deploy") {
-      desired["shop"].request = kind;
-      desired["shop"].change = {kind, "deploy", "", sent / 1000};
-      desired["shop"].sent = sent;
+    if (kind == "deploy" || kind == "scale" || kind == "remove") {
+      desired["shop"].waiting.push_back(
+          {.change = {kind, kind, "", sent / 1000}, .sent = sent, .removes = kind == "remove"});
     } else if (kind == "run") {
       requested_runs.push_back(
           RunRequest{.service = "web", .command = {}, .started = sent / 1000, .sent = sent}.run("shop", kind));
@@ -45,6 +44,7 @@ struct QueueWorld {
 
   // Begins the request, and ends it.
   void finish(const std::string& kind) {
+    if (kind == "deploy") accept_changes(desired["shop"], 1);
     if (kind == "deploy") records["shop"].request = kind;
     if (kind == "run") requested_runs.clear();
     jobs.erase(kind);
@@ -58,7 +58,7 @@ struct QueueWorld {
   }
 
   int64_t sent = 1'000'000;
-  std::map<std::string, DesiredApp> desired;
+  AllChanges desired;
   AppRecords records;
   DockerView docker;
   RunBook runs;
@@ -87,6 +87,7 @@ TEST(AppsQueue, OnlyTheEarliestRequestMayBeginInEachOrder) {
       }
       EXPECT_THAT(free, ElementsAre(kind));
       EXPECT_EQ(queue.deferred_apps.empty(), kind == "deploy" || world.records["shop"].request == "deploy");
+      EXPECT_EQ(queue.due_changes.empty(), kind != "deploy");
       EXPECT_EQ(queue.deferred_runs.empty(), kind == "run" || world.requested_runs.empty());
       EXPECT_FALSE(queue.deferred_jobs.contains(kind));
       world.finish(kind);
@@ -103,6 +104,31 @@ TEST(AppsQueue, ADeployTakesThePlaceOfOneThatHasNotEnded) {
   EXPECT_THAT(world.awaited_by("restore"), ElementsAre("first"));
   world.send("deploy");
   EXPECT_THAT(world.queue().deferred_apps, IsEmpty());
+}
+
+TEST(AppsQueue, JoinedChangesShareThePlaceOfTheLastUnlessARunLiesBetween) {
+  QueueWorld world;
+  for (const char* kind : {"deploy", "backup", "scale"}) world.send(kind);
+  EXPECT_THAT(world.awaited_by("deploy"), ElementsAre("backup"));
+  world.finish("backup");
+  EXPECT_EQ(world.queue().due_changes.at("shop"), 2U);
+
+  world = QueueWorld();
+  for (const char* kind : {"deploy", "run", "scale"}) world.send(kind);
+  EXPECT_THAT(world.awaited_by("run"), ElementsAre("deploy"));
+  EXPECT_EQ(world.queue().due_changes.at("shop"), 1U);
+  EXPECT_THAT(world.queue().deferred_apps, IsEmpty());
+}
+
+TEST(AppsQueue, OnlyARemovalHasItsTurnDuringAMigration) {
+  QueueWorld world;
+  world.records["shop"].phase = AppPhase::kDeploying;
+  world.records["shop"].stage = AppStage::kMigrations;
+  world.send("deploy");
+  EXPECT_THAT(world.queue().due_changes, IsEmpty());
+  EXPECT_THAT(world.queue().deferred_apps, IsEmpty());
+  world.send("remove");
+  EXPECT_EQ(world.queue().due_changes.at("shop"), 2U);
 }
 
 TEST(AppsQueue, ARestoreWaitsUntilTheTaskOfACancelledRunHasEnded) {

@@ -461,16 +461,19 @@ TEST(AppsRepository, IsFollowed) {
   std::vector<std::string> problems;
   std::vector<RepositoryChange> changes = changes_of(view, {}, false, &problems);
   ASSERT_EQ(changes.size(), 1U);
-  EXPECT_EQ(changes[0].desired.version, version_of(view.applications["shop"]));
-  std::map<std::string, DesiredApp> desired = {{"shop", changes[0].desired}};
-  desired["shop"].scales = {{"web", 3}};
+  EXPECT_EQ(changes[0].change.version.value().name, version_of(view.applications["shop"]));
+  AllChanges desired;
+  desired["shop"].waiting = {changes[0].change, {.change = {"scale"}, .scales = {{"web", 3}}}};
   EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty());
 
   view.applications["shop"]["compose.yaml"] = "2";
   EXPECT_THAT(changes_of(view, desired, false, &problems), IsEmpty()) << "this checkout may be outdated";
   changes = changes_of(view, desired, true, &problems);
   ASSERT_EQ(changes.size(), 1U);
-  EXPECT_EQ(changes[0].desired.scales, desired["shop"].scales);
+  desired["shop"].waiting.push_back(changes[0].change);
+  EXPECT_EQ(desired["shop"].expected().scales, (Scales{{"web", 3}}));
+  drop_change(desired["shop"], {changes[0].change.change.id, "bob"});
+  EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty()) << "it is cancelled";
   EXPECT_THAT(problems, IsEmpty());
 }
 
@@ -478,15 +481,15 @@ TEST(AppsRepository, RemovesDeletedFoldersUnlessAllAreDeleted) {
   RepositoryView view;
   view.exists = true;
   view.applications = {{"shop", {{"compose.yaml", "1"}}}};
-  std::map<std::string, DesiredApp> desired;
-  desired["shop"].repository = version_of(view.applications["shop"]);
-  desired["old"].repository = "v1";
-  desired["mine"].version = "v1";  // deployed by hand
+  AllChanges desired;
+  desired["shop"].accepted = {.repository = version_of(view.applications["shop"])};
+  desired["old"].accepted = {.repository = "v1"};
+  desired["mine"].accepted = {.version = "v1"};  // deployed by hand
   std::vector<std::string> problems;
   std::vector<RepositoryChange> changes = changes_of(view, desired, true, &problems);
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].name, "old");
-  EXPECT_TRUE(changes[0].desired.is_removed);
+  EXPECT_TRUE(changes[0].change.removes);
   view.broken = {"old"};
   EXPECT_THAT(changes_of(view, desired, true, &problems), IsEmpty()) << "an invalid folder does not count as deleted";
   view = {};

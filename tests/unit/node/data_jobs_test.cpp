@@ -95,7 +95,8 @@ struct DataWorld {
       }
     }
     const DataJob& job = book.jobs.back();
-    EXPECT_FALSE(job.is_active() || job.holds || !job.stopped.empty());
+    EXPECT_FALSE(job.is_active() || job.holds);
+    EXPECT_TRUE(job.stopped.empty() || (job.has_replaced && job.state == DataJobState::kFailed));
     return job;
   }
 
@@ -373,7 +374,7 @@ TEST(DataJobs, AStoppedServiceHasAWarningUntilItRunsAgain) {
     ServiceView& service = app.services.emplace_back();
     service.name = "db";
     service.running = running;
-    add_data_report(report, world.view(), world.book);
+    add_data_report(report, world.view(), world.book, stops_of(world.book, {}));
     EXPECT_EQ(service.warnings.contains(warning_code::kStopped), running == 0);
   }
 }
@@ -388,7 +389,7 @@ TEST(DataJobs, ARestoreIsAWarningUntilItsDeployEndsAndSaysWhyATaskFails) {
   ServiceView& service = app.services.emplace_back();
   service.running = 1;
   service.why = "exit 7";
-  add_data_report(report, world.view(), world.book);
+  add_data_report(report, world.view(), world.book, stops_of(world.book, {}));
   EXPECT_TRUE(service.warnings.contains(warning_code::kStopped));
   EXPECT_THAT(report.data.value().jobs.at(0).doing, testing::HasSubstr("exit 7"));
 }
@@ -595,8 +596,8 @@ TEST(DataJobs, ARestoreFailsAtOnceIfItsVolumeIsLostBeforeTheTasksRun) {
   world.run_until(kRedeploy,
                   {{"job", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
   const DataJob& job = world.book.jobs.back();
-  const DesiredApp desired = follow_deploy(world.view(), job, {}).value().request.value();
-  world.records["shop"].request = desired.request;
+  const AppChanges desired = follow_deploy(world.view(), job, {}).value().request.value();
+  world.records["shop"].request = desired.accepted.request;
   world.records["shop"].phase = AppPhase::kDeploying;
   EXPECT_FALSE(follow_deploy(world.view(), job, desired).value().is_done);
   world.ledger.copies.front().state = CopyState::kLost;
@@ -613,7 +614,7 @@ TEST(DataJobs, TheUndoOfARepeatedRestoreIsThatOfTheFirst) {
     world.now += 3 * kHour;
     taken.push_back(world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 0).backup.id);
     AppsReport report;
-    add_data_report(report, world.view(), world.book);
+    add_data_report(report, world.view(), world.book, stops_of(world.book, {}));
     undos.push_back(report.data.value().jobs.back().first_backup);
   }
   EXPECT_THAT(undos, ElementsAre("", taken[0], taken[0], "", ""));
@@ -751,7 +752,7 @@ TEST(DataJobs, NothingStartsOrIsSavedUnaskedWhileItsDataIsHalfReplaced) {
     app.name = "shop";
     ServiceView& service = app.services.emplace_back();
     service.name = "db";
-    add_data_report(report, world.view(), world.book);
+    add_data_report(report, world.view(), world.book, stops_of(world.book, {}));
     EXPECT_EQ(service.commands[warning_code::kStopped], is_half_replaced ? "terrace apps restore shop " + undo : "");
   }
 }
@@ -771,10 +772,34 @@ TEST(DataJobs, OnlyARestoreThatReplacesAllOfItsPartsOrADeployEndsTheStop) {
       }
     }
     EXPECT_EQ(world.docker.services.at(0).replicas == 0, broken == kFetch || broken == kLoad) << to_string(broken);
-    world.docker.services = DataWorld(1).docker.services;  // as after a deploy
+    world.docker.services.clear();  // as in a new swarm
     begin_jobs(world.view(), {}, world.book);
-    EXPECT_THAT(left_stopped_apps(world.book), IsEmpty());
+    AllChanges desired = {{"shop", {{.request = "deploy", .sent = world.now * 1000}}}};
+    end_stops(world.view(), desired, world.book);
+    EXPECT_EQ(is_half_restored(world.book, "shop"), broken == kFetch || broken == kLoad) << to_string(broken);
+    world.records["shop"].request = "deploy";
+    end_stops(world.view(), desired, world.book);
+    EXPECT_FALSE(is_half_restored(world.book, "shop"));
   }
+}
+
+TEST(DataJobs, HalfRestoredDataTakesNoBackupAndOnlyALaterDeployOrARemoval) {
+  DataWorld world = after_failed_restore(kLoad, StepEffect::kPartial, false);
+  world.book.jobs.back().stopped.clear();  // it was scaled to 0
+  world.book = from_text<DataBook>(to_text(world.book)).value();
+  const AppStop stop = stops_of(world.book, {}).at("shop");
+  const auto is_refused = [&](const std::string& action, int64_t delay) {
+    const AppChange change{.change = {"id", action}, .sent = (world.now + delay) * 1000, .removes = action == "remove"};
+    return !refusal_of("shop", stop)({.request = "first"}, change).empty();
+  };
+  for (const char* action : {"scale", "restart", "rollback", "secret"}) EXPECT_TRUE(is_refused(action, 1)) << action;
+  EXPECT_TRUE(is_refused("deploy", -1000));
+  EXPECT_FALSE(is_refused("deploy", 1));
+  EXPECT_FALSE(is_refused("remove", -1000));
+
+  begin_jobs(world.view(), {{"2", {DataJobKind::kBackup, "shop", world.now}}}, world.book);
+  finish_step(world.view(), world.book, world.book.jobs.back(), {});
+  EXPECT_THAT(world.book.jobs.back().error, testing::HasSubstr("half replaced"));
 }
 
 TEST(DataJobs, OnlyTheFirstAttemptOfACopyTrustsTheOneBefore) {

@@ -52,7 +52,8 @@ TEST(Fuzz, AppDocuments) {
   const DesiredApp desired{"r", "v", {{"web", 2}}, true, "ada", "now", "v"};
   const AppRecord record{"r",  AppPhase::kRunning, {"v", {{"web", 2}}}, "d", {"web"}, {{"key", "1"}}, 7, {"u", {}}, "w",
                          "why"};
-  EXPECT_EQ(fuzz_document(from_text<DesiredApp>, desired), "");
+  const AppChanges changes{desired, true, {change_between({}, {"next", "v2"})}, {{"x", "bob"}}};
+  EXPECT_EQ(fuzz_document(from_text<AppChanges>, changes), "");
   EXPECT_EQ(fuzz_document(from_text<AppRecord>, record), "");
   EXPECT_EQ(fuzz_document(from_text<AppVersion>, AppVersion{{{"compose.yaml", "a\n"}}, "ada", "now"}), "");
   EXPECT_EQ(fuzz_document(from_text<AppsReport>,

@@ -15,13 +15,14 @@ using testing::IsEmpty;
 
 struct Scene {
   void request(const std::string& id, const std::string& action, const std::string& app = "shop") {
-    desired[app].request = id;
-    desired[app].version = "version " + id;
-    desired[app].change = Change{id, action, "", 1, {"ada"}};
+    desired[app].accepted.request = id;
+    desired[app].accepted.is_removed = false;
+    desired[app].accepted.version = "version " + id;
+    desired[app].accepted.change = Change{id, action, "", 1, {"ada"}};
   }
   void reach(AppPhase phase, const std::string& app = "shop") {
-    records[app].request = desired[app].request;
-    records[app].target = desired[app].target();
+    records[app].request = desired[app].accepted.request;
+    records[app].target = desired[app].accepted.target();
     records[app].phase = phase;
   }
   // Runs a pass. A second one must find nothing to write.
@@ -34,7 +35,7 @@ struct Scene {
     return lines;
   }
 
-  std::map<std::string, DesiredApp> desired;
+  AllChanges desired;
   AppRecords records;
   std::map<std::string, std::vector<ServiceView>> services;
   DataBook book;
@@ -68,8 +69,8 @@ TEST(History, EachRequestEndsWithItsOwnOutcome) {
 TEST(History, AnOlderCommandDoesNotInheritTheLastSender) {
   Scene scene;
   scene.request("1", "deploy");
-  scene.desired["shop"].request = "2";
-  scene.desired["shop"].who = "bob";
+  scene.desired["shop"].accepted.request = "2";
+  scene.desired["shop"].accepted.who = "bob";
   EXPECT_THAT(scene.pass(), ElementsAre("v1 change by bob: in progress"));
 }
 
@@ -80,12 +81,12 @@ TEST(History, HasWhatHappensWithoutARequest) {
   scene.records["shop"].secrets["database_url"] = "1";
   scene.pass();
   scene.records["shop"].secrets["database_url"] = "2";
-  scene.desired["shop"].maintenance = Maintenance{true, "", {"m", "maintenance", "on", 1, {"bob"}}};
+  scene.desired["shop"].accepted.maintenance = Maintenance{true, "", {"m", "maintenance", "on", 1, {"bob"}}};
   scene.pass({{"shop", "a task of web", 5}});
   DataJob& job = scene.book.jobs.emplace_back();
   job.id = "j";
   job.request = {.kind = DataJobKind::kRestore, .app = "shop", .source = AppBackup(), .origin = {"eve"}};
-  scene.desired["shop"].job = scene.desired["shop"].request = "a step of j";
+  scene.desired["shop"].accepted.job = scene.desired["shop"].accepted.request = "a step of j";
   EXPECT_EQ(scene.pass().back(), "v5 restore by eve: in progress");
   job.state = DataJobState::kFailed;
   EXPECT_THAT(scene.pass(), ElementsAre("v1 deploy by ada: succeeded", "v2 secret by terrace: succeeded",

@@ -116,12 +116,12 @@ TEST(AppsReports, TheCodeOfAProblemDecides) {
 }
 
 TEST_F(Records, AnUpdateClearsAKnownMember) {
-  const Record<DesiredApp> record = kDesiredApp.of("shop");
+  const Record<AppChanges> record = kDesiredApp.of("shop");
   DesiredApp desired;
   desired.is_removed = true;
   store_.set(record.key, to_text(desired));
-  ASSERT_TRUE(loop_.run(record.update(store_, read(record).object, {})).ok());
-  EXPECT_FALSE(read(record).value->is_removed);
+  ASSERT_TRUE(loop_.run(record.update(store_, read(record).object, {DesiredApp()})).ok());
+  EXPECT_FALSE(read(record).value->expected().is_removed);
 }
 
 TEST_F(Records, ACachedRecordOutlivesItsDeletion) {

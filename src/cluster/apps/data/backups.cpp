@@ -105,7 +105,7 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
     }
   }
   if (kind == DataJobKind::kBackup) {
-    TRY(check_not_left_stopped(report, app, "make that the newest backup"));
+    TRY(check_not_half_restored(report, app, "make that the newest backup"));
     for (const std::string& each : image_volume_warnings(report, app)) apps.reporter.caution(each);
   }
   return request_data_job(apps.cluster, apps.reporter, {kind, app});

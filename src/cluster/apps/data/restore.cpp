@@ -551,14 +551,12 @@ Result<RequestedRestore> request_restore(Apps& apps, const RestoreOptions& optio
 Status<> set_restored_secrets(Apps& apps, const DataJobReport& job, RequestedRestore& restore) {
   if (job.state == DataJobState::kActive ? !job.is_starting : !job.has_replaced) return {};
   if (job.state == DataJobState::kFailed && !restore.secrets.empty() &&
-      !check_not_left_stopped(TRY(apps.report()), job.app).ok()) {
+      !check_not_half_restored(TRY(apps.report()), job.app).ok()) {
     restore.secrets.clear();
     apps.reporter.caution("The secrets were not restored.");
   }
   for (const auto& [key, value] : std::exchange(restore.secrets, {})) {
     Result<std::optional<AppRequest>> set = set_secret(apps, job.app, key, value);
-    // The swarm leader writes its own request at this time, once.
-    if (!set.ok() && set.error().code == Error::kRefused) set = set_secret(apps, job.app, key, value);
     if (!set.ok())
       return fail_with(Error::kOther, "The data is restored, but not the secret " + key,
                        sentences_of(set.error()) + " Run the same command again.");

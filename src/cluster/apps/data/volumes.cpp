@@ -210,16 +210,19 @@ Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std:
     apps.reporter.caution(
         fmt::format("{} has another copy of {}, which can take the place of the lost one.", each.instance, each.name));
   }
-  const Change change = apps.new_change("deploy", how);
+  warn_of_half_restored(apps.reporter, &report);
   const DesiredApp refused = TRY(apps.read_desired(app));
-  const std::string id = TRY(apps.update_desired(app, change, [&](DesiredApp& desired) -> Status<> {
-    if (desired.request != report.request || refused.request != report.request)
-      return refuse(app + " has got another request meanwhile", fmt::format("Run \"terrace apps status {}\".", app));
-    if (was_refused) desired = refused;
-    desired.empty_volumes = EmptyVolumes{change.id, volumes};
-    desired.migrates = true;
-    return {};
-  }));
+  const std::string id =
+      TRY(apps.send_change(app, apps.new_change("deploy", how), [&](const DesiredApp& expected) -> Result<AppChange> {
+        if (expected.request != report.request || refused.request != report.request)
+          return refuse(app + " has got another request meanwhile",
+                        fmt::format("Run \"terrace apps status {}\".", app));
+        const DesiredApp& target = was_refused ? refused : expected;
+        const AppChange same = change_between(expected, target);
+        return AppChange{.version = NewVersion{.name = target.version, .migrates = true, .empty_volumes = volumes},
+                         .scales = same.scales,
+                         .unscaled = same.unscaled};
+      }));
   return AppRequest{app, id, fmt::format("Deploying {} {}. Other volumes and backups stay", app, how)};
 }
 

@@ -91,8 +91,10 @@ void note_restore(const DataView& view, DataBook& book, const DataJob& job) {
 void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.state = job.error.empty() ? DataJobState::kSucceeded : DataJobState::kFailed;
   job.holds = false;
-  job.stopped = job.has_replaced ? still_stopped(view, job) : std::set<std::string>();
-  if (!job.stopped.empty())
+  job.is_half_restored =
+      job.has_replaced && !job.error.empty() && std::ranges::count(job.steps, Kind::kRedeploy, &DataStep::kind) == 0;
+  if (!job.is_half_restored) job.stopped.clear();
+  if (job.is_half_restored)
     add_error(
         job, job.request.app + " was left stopped until a restore succeeds. A deploy starts it with the data as it is");
   job.steps.clear();
@@ -277,11 +279,8 @@ const DataJob* active_job(const DataBook& book, const std::string& app) {
 
 void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& book,
                 const std::set<std::string>& deferred) {
-  for (DataJob& job : book.jobs) {
-    if (has_left_stopped(job)) job.stopped = still_stopped(view, job);
-  }
   std::erase_if(book.jobs, [&](const DataJob& job) {
-    return !job.is_active() && !has_left_stopped(job) &&
+    return !job.is_active() && !job.is_half_restored &&
            view.now - job.since >= (job.has_replaced ? kRestoreKeptSeconds : kJobKeptSeconds);
   });
   follow_schedules(view, book);
@@ -290,10 +289,9 @@ void begin_jobs(const DataView& view, const DataRequests& requests, DataBook& bo
   begin_cleanups(view, book);
   // restic takes a good part of a small node.
   const size_t limit = 1 + view.docker.nodes.size() / kNodesPerAutomaticJob;
-  const std::set<std::string> half_replaced = left_stopped_apps(book);
   for (const auto& [app, state] : book.apps) {
     if (std::cmp_greater_equal(std::ranges::count_if(book.jobs, &DataJob::is_active), limit)) break;
-    if (half_replaced.contains(app)) continue;  // a backup of that data would be the next restore's default
+    if (is_half_restored(book, app)) continue;
     if (const std::optional<DataJobKind> kind = due_job(view, app, state); kind && !is_busy(book, app))
       add_automatic_job(view, book, *kind, app);
   }
@@ -328,6 +326,9 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
   }
   kind_of(job).note(view, state, job, result);
   if (job.is_cancelling) return give_up(view, book, job);
+  // It would be the next restore's default.
+  if (job.request.kind == DataJobKind::kBackup && is_half_restored(book, job.request.app))
+    return fail_step(view, book, job, "a restore has failed with the data half replaced. Undo or repeat that first");
   const Result<DataSteps> more = next_steps(view, state, job);
   if (!more.ok() && awaits_node(view, job, more.error())) return;
   if (!more.ok()) return fail_step(view, book, job, more.error().message);

@@ -10,7 +10,6 @@
 #include "docker/labels.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_report.h"
-#include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/service_update.h"
@@ -40,26 +39,26 @@ std::optional<std::vector<Run>> DataKeeper::wanted_runs() const {
   return runs;
 }
 
-std::set<std::string> DataKeeper::held_apps() const {
-  std::set<std::string> held;
-  for (const DataJob& job : book_.value().jobs) {
-    if (holds_app(job, parts_.desired.find(job.request.app))) held.insert(job.request.app);
-  }
-  if (is_loaded()) return held;
+// Without the book, an application may be half restored if it is stopped, or if a new swarm has yet to start it.
+AppStops DataKeeper::stops() const {
+  AppStops stops = stops_of(book_.value(), parts_.desired.apps());
+  if (is_loaded()) return stops;
   for (const Service& service : parts_.observed.docker().services) {
-    if (service.labels.contains(kStoppedLabel)) held.insert(service.app);
+    if (service.labels.contains(kStoppedLabel)) stops[service.app].is_held = true;
   }
-  return held;
+  for (const auto& [app, record] : parts_.observed.records()) {
+    if (record.phase != AppPhase::kRemoving && !record.good.version.empty() && view().services_of(app).empty())
+      stops[app].is_held = true;
+  }
+  return stops;
 }
 
-std::set<std::string> DataKeeper::half_restored_apps() const {
-  std::set<std::string> apps = left_stopped_apps(book_.value());
-  std::erase_if(apps, [&](const std::string& app) {
-    const AppRecord* record = parts_.observed.record(app);
-    const DesiredApp* desired = parts_.desired.find(app);
-    return record == nullptr || desired == nullptr || record->request != desired->request || !has_ended(record->phase);
-  });
-  return apps;
+std::set<std::string> DataKeeper::held_apps() const {
+  std::set<std::string> held;
+  for (const auto& [app, stop] : stops()) {
+    if (stop.is_held) held.insert(app);
+  }
+  return held;
 }
 
 Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
@@ -85,7 +84,7 @@ const AppBackups* DataKeeper::backups() const {
 
 void DataKeeper::add_to(AppsReport& report) const {
   if (!is_loaded() || !parts_.volumes.is_loaded() || !parts_.stacks.was_read()) return;
-  add_data_report(report, view(), book_.value());
+  add_data_report(report, view(), book_.value(), stops());
   if (!parts_.stacks.settings().backups) return;
   DataReport& data = report.data.value();
   std::ranges::move(index_.problems(), std::back_inserter(data.problems));
@@ -137,6 +136,7 @@ Task<Status<>> DataKeeper::reconcile(bool is_deploying, JobRequests requests) {
   const bool has_data = parts_.volumes.needs_backups() || !book.jobs.empty() ||
                         std::ranges::any_of(book.apps, [](const auto& each) { return !each.second.key.empty(); });
   if (const auto& backups = parts_.stacks.settings().backups; backups && has_data) index_.refresh(backups->bucket);
+  end_stops(view(), parts_.desired.apps(), book);
   for (const auto& [id, who] : requests.cancelled) cancel_job(view(), requests.jobs, book, id, who);
   for (DataJob& job : book.jobs) {
     if (!job.is_active()) continue;

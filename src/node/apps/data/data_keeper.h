@@ -59,8 +59,8 @@ class DataKeeper final : public DataRuns {
   void add_to(AppsReport& report) const;
 
   std::optional<std::vector<Run>> wanted_runs() const override;
-  std::set<std::string> held_apps() const override;
-  std::set<std::string> half_restored_apps() const override;
+  AppStops stops() const override;
+  std::set<std::string> held_apps() const;
   Task<Result<nlohmann::json>> spec_of(Run run) override;
 
  private:

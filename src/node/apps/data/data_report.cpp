@@ -73,15 +73,15 @@ void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) 
   report.doing += why;
 }
 
-void explain_left_stopped(AppReport& app, const DataJob& job, const DataJobReport& report) {
+void explain_half_restored(AppReport& app, const DataJob& job, const DataJobReport& report) {
   const std::string& undo = report.first_backup.empty() ? report.backup : report.first_backup;
+  app.stop = StopCause::kHalfRestored;
+  app.undo = "terrace apps restore " + app.name + (undo.empty() ? "" : " " + undo);
   for (ServiceView& service : app.services) {
-    // The backup of a later restore has the half-replaced data.
-    if (!job.stopped.contains(service.name) || service.commands.contains(warning_code::kStopped)) continue;
     service.warnings[warning_code::kStopped] =
         fmt::format("A restore has failed with the data half replaced. {}{}", job.error,
                     undo.empty() ? "" : " The backup " + undo + " has the earlier data.");
-    service.commands[warning_code::kStopped] = "terrace apps restore " + app.name + (undo.empty() ? "" : " " + undo);
+    service.commands[warning_code::kStopped] = app.undo;
   }
 }
 
@@ -96,7 +96,7 @@ std::vector<VolumeReport> volume_reports(const DataView& view) {
   return reports;
 }
 
-void add_data_report(AppsReport& report, const DataView& view, const DataBook& book) {
+void add_data_report(AppsReport& report, const DataView& view, const DataBook& book, const AppStops& stops) {
   DataReport& data = report.data.emplace();
   data.has_backups = view.stacks.backups.has_value();
   data.volumes = volume_reports(view);
@@ -117,17 +117,20 @@ void add_data_report(AppsReport& report, const DataView& view, const DataBook& b
     if (!own.empty() && !own.back()->warnings.empty() && view.is_deployed(app))
       data.backup_warnings[app] = own.back()->warnings;
   }
-  const auto is_restoring = [&](const std::string& app) {
-    const DataJob* job = active_job(book, app);
-    return job != nullptr && !job->stopped.empty();
-  };
+  for (AppReport& app : report.applications) {
+    const DataJob* job = active_job(book, app.name);
+    if (job != nullptr && !job->stopped.empty()) app.stop = StopCause::kJob;
+  }
   for (const DataJob& job : book.jobs) {
     if (job.is_active() || !job.is_automatic || !job.cancelled_by.empty())
       data.jobs.push_back(job_report(view, job, data.jobs));
     const auto app = std::ranges::find(report.applications, job.request.app, &AppReport::name);
     if (app == report.applications.end()) continue;
     if (job.is_active()) explain_stopped(*app, job, data.jobs.back());
-    if (has_left_stopped(job) && !is_restoring(app->name)) explain_left_stopped(*app, job, data.jobs.back());
+    // The backup of a later restore has the half-replaced data.
+    if (job.is_half_restored && app->stop == StopCause::kNone && stops.contains(app->name) &&
+        stops.at(app->name).is_half_restored())
+      explain_half_restored(*app, job, data.jobs.back());
   }
 }
 

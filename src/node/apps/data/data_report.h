@@ -11,6 +11,6 @@ namespace terrace::node {
 std::vector<VolumeReport> volume_reports(const DataView& view);
 
 // Sets AppsReport::data, and warns of the services that a job has stopped.
-void add_data_report(AppsReport& report, const DataView& view, const DataBook& book);
+void add_data_report(AppsReport& report, const DataView& view, const DataBook& book, const AppStops& stops);
 
 }  // namespace terrace::node

@@ -85,7 +85,7 @@ Task<Result<StepResult>> DataKeeper::record(AppBackup backup, std::string bucket
   const AppRecord record = current == nullptr ? AppRecord() : *current;
   // A removed application has only its last request.
   if (backup.version.empty() && parts_.desired.apps().contains(backup.app))
-    backup.version = parts_.desired.apps().at(backup.app).version;
+    backup.version = parts_.desired.apps().at(backup.app).accepted.version;
   const Variables variables = platform_variables(parts_.settings, parts_.stacks.settings().find(backup.app));
   const Result<BackedUpApp> app =
       co_await read_deployed_app(parts_.client, parts_.store, cluster, backup.app, backup.version, record, variables);
@@ -143,16 +143,15 @@ Task<DataKeeper::Progress> DataKeeper::change_ledger(DataJob job) {
 Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
   const std::string& app = job.request.app;
   if (parts_.desired.unreadable().contains(app)) co_return Failure{parts_.desired.unreadable().at(app).message};
-  const DesiredApp* desired = parts_.desired.find(app);
-  const Result<DeployProgress> progress = follow_deploy(view(), job, desired == nullptr ? DesiredApp() : *desired);
+  const Result<DeployProgress> progress = follow_deploy(view(), job, parts_.desired.changes_of(app));
   if (progress.ok() && !progress->request) co_return done_if(progress->is_done);
   // Also after a removal: the next deploy gets the restored data.
-  if (job.step().kind == DataStep::kRedeploy && holds_app(job, desired)) {
+  if (job.step().kind == DataStep::kRedeploy && holds_app(job, parts_.desired.find(app))) {
     const Status<> undone = co_await parts_.runs.undo_migrations(app);
     if (!undone.ok()) co_return try_again(undone.error());
   }
   if (!progress.ok()) co_return Failure{progress.error()};
-  const Status<> written = co_await parts_.desired.write(app, progress->request.value_or(DesiredApp()));
+  const Status<> written = co_await parts_.desired.write(app, progress->request.value_or(AppChanges()));
   if (!written.ok()) co_return try_again(written.error());
   co_return done_if(false);
 }

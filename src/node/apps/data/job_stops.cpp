@@ -2,12 +2,29 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "app/volumes/users.h"
 #include "docker/labels.h"
 #include "node/apps/data/data_jobs.h"
+#include "node/apps/data/restore_deploys.h"
 #include "node/apps/volumes/holds.h"
 
 namespace terrace::node {
+
+namespace {
+
+void let_go(DataJob& job) {
+  job.stopped.clear();
+  job.is_half_restored = false;
+}
+
+// refusal_of() lets no other change of that time through before a deploy.
+bool is_deployed_since(const DesiredApp& accepted, int64_t since) {
+  return accepted.sent >= since * 1000 && !accepted.is_removed && accepted.request != accepted.job;
+}
+
+}  // namespace
 
 void follow_stops(const DataView& view, DataBook& book, DataJob& job) {
   const DataStep& step = job.step();
@@ -15,7 +32,7 @@ void follow_stops(const DataView& view, DataBook& book, DataJob& job) {
   if (step.kind == DataStep::kRedeploy) {
     job.holds = false;
     for (DataJob& each : book.jobs) {
-      if (each.request.app == job.request.app) each.stopped.clear();
+      if (each.request.app == job.request.app) let_go(each);
     }
   }
   if (step.kind != DataStep::kStop) return;
@@ -50,24 +67,49 @@ bool are_tasks_stopped(const DataView& view, const DataJob& job) {
   });
 }
 
-std::set<std::string> still_stopped(const DataView& view, const DataJob& job) {
-  std::set<std::string> names;
-  for (const Service* service : view.services_of(job.request.app)) {
-    if (service->labels.contains(kStoppedLabel) && job.stopped.contains(service->name)) names.insert(service->name);
+bool is_half_restored(const DataBook& book, const std::string& app) {
+  return std::ranges::any_of(book.jobs,
+                             [&](const DataJob& job) { return job.is_half_restored && job.request.app == app; });
+}
+
+void end_stops(const DataView& view, const AllChanges& desired, DataBook& book) {
+  for (DataJob& job : book.jobs) {
+    const std::string& app = job.request.app;
+    if (!job.is_half_restored || !desired.contains(app)) continue;
+    const DesiredApp& accepted = desired.at(app).accepted;
+    if (is_deployed_since(accepted, job.since) && view.request_of(app) == accepted.request &&
+        has_ended(view.records.at(app).phase))
+      let_go(job);
   }
-  return names;
 }
 
-bool has_left_stopped(const DataJob& job) {
-  return !job.is_active() && !job.stopped.empty();
-}
-
-std::set<std::string> left_stopped_apps(const DataBook& book) {
-  std::set<std::string> apps;
+AppStops stops_of(const DataBook& book, const AllChanges& desired) {
+  AppStops stops;
   for (const DataJob& job : book.jobs) {
-    if (has_left_stopped(job)) apps.insert(job.request.app);
+    const std::string& app = job.request.app;
+    const DesiredApp* accepted = desired.contains(app) ? &desired.at(app).accepted : nullptr;
+    if (holds_app(job, accepted)) stops[app].is_held = true;
+    if (job.is_half_restored && (accepted == nullptr || !is_deployed_since(*accepted, job.since)))
+      stops[app].half_restored_since = job.since;
   }
-  return apps;
+  return stops;
+}
+
+bool stays_stopped(const AppStop& stop, const DesiredApp& accepted) {
+  return stop.is_half_restored() && !is_deployed_since(accepted, stop.half_restored_since);
+}
+
+// The sender of a deploy that has waited for the restore did not know how that would end.
+Refusal refusal_of(const std::string& app, const AppStop& stop) {
+  if (!stop.is_half_restored()) return nullptr;
+  return [app, since = stop.half_restored_since](const DesiredApp& accepted, const AppChange& change) -> std::string {
+    const bool is_later_deploy = change.change.action == "deploy" && change.sent >= since * 1000;
+    if (change.removes || is_later_deploy || is_deployed_since(accepted, since)) return "";
+    return fmt::format(
+        "{0} is stopped, because a restore has failed with its data half replaced. \"terrace apps status {0}\" shows "
+        "how to undo that. Then send this request again.",
+        app);
+  };
 }
 
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service) {
@@ -82,7 +124,7 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook&
   }
   if (!service.labels.contains(kStoppedLabel)) return std::nullopt;
   // A deploy starts it after its migrations.
-  if ((job != nullptr && job->step().kind == DataStep::kRedeploy) || left_stopped_apps(book).contains(service.app))
+  if ((job != nullptr && job->step().kind == DataStep::kRedeploy) || is_half_restored(book, service.app))
     return std::nullopt;
   nlohmann::json spec = held_spec(view.docker, view.ledger, service).value_or(service.spec);
   spec["Labels"].erase(kStoppedLabel);

@@ -1,4 +1,4 @@
-// Which services a job keeps stopped, and when they start again. These are pure functions.
+// What the jobs keep stopped, and when it starts again. The book stores that, and these pure functions own it.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 #include <string>
 
 #include "node/apps/data/data_view.h"
+#include "records/app_changes.h"
 
 namespace terrace::node {
 
@@ -13,13 +14,18 @@ namespace terrace::node {
 void follow_stops(const DataView& view, DataBook& book, DataJob& job);
 // Returns whether all tasks have ended that must not run during the job's present step.
 bool are_tasks_stopped(const DataView& view, const DataJob& job);
-// Returns the job's stopped services, without those that a deploy has started or deleted.
-std::set<std::string> still_stopped(const DataView& view, const DataJob& job);
 
-// Returns whether a restore has failed with the data half replaced, and its services are still stopped. Only a later
-// restore or a requested deploy starts them: what they wrote would be lost with the undo.
-bool has_left_stopped(const DataJob& job);
-std::set<std::string> left_stopped_apps(const DataBook& book);
+// Returns whether a restore has failed with the data half replaced. What the services wrote would be lost with the
+// undo.
+bool is_half_restored(const DataBook& book, const std::string& app);
+// Ends that state where a later deploy has ended.
+void end_stops(const DataView& view, const AllChanges& desired, DataBook& book);
+
+AppStops stops_of(const DataBook& book, const AllChanges& desired);
+// Returns whether the rollouts of an application give it no tasks.
+bool stays_stopped(const AppStop& stop, const DesiredApp& accepted);
+// Returns the rule by which the swarm leader drops the changes of a stopped application.
+Refusal refusal_of(const std::string& app, const AppStop& stop);
 
 // Returns the spec that stops a service for its application's job, or starts it again, if either is due.
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service);

@@ -52,6 +52,7 @@ DesiredApp next_request(const DataView& view, const DataJob& job, DesiredApp des
     desired.restarts = target.restarts;
     desired.is_removed = kind == DataStep::kRemove;
     desired.looks_up = false;
+    desired.secrets.clear();
     desired.who = "restore";
     desired.time = rfc3339(std::chrono::seconds(view.now));
   }
@@ -67,11 +68,17 @@ DesiredApp next_request(const DataView& view, const DataJob& job, DesiredApp des
 
 }  // namespace
 
-Result<DeployProgress> follow_deploy(const DataView& view, const DataJob& job, DesiredApp desired) {
+Result<DeployProgress> follow_deploy(const DataView& view, const DataJob& job, AppChanges changes) {
   const std::string& app = job.request.app;
   const DataStep::Kind kind = job.step().kind;
-  const bool is_written = desired.job == run_of(job).id;
-  if (desired.is_removed && kind != DataStep::kRemove && (is_written || kind == DataStep::kRedeploy))
+  const bool is_written = changes.accepted.job == run_of(job).id;
+  if (!is_written && !changes.waiting.empty()) {
+    if (view.records.contains(app)) note_outcome(changes, last_rollout(view.records.at(app)));
+    accept_changes(changes, changes.waiting.size());
+  }
+  DesiredApp& desired = changes.accepted;
+  if (desired.is_removed && !desired.request.empty() && kind != DataStep::kRemove &&
+      (is_written || kind == DataStep::kRedeploy))
     return Failure{fmt::format("its tasks were not started, because {} has removed {} since", desired.who, app)};
   if (is_written) return await_deploy(view, job, desired);
   const PendingRequest last = pending_change(app, desired);
@@ -80,7 +87,9 @@ Result<DeployProgress> follow_deploy(const DataView& view, const DataJob& job, D
     if (kind == DataStep::kCreate)
       return Failure{fmt::format("it would undo {}, which {} has asked for since", last.title(), last.who)};
   }
-  return DeployProgress{false, next_request(view, job, std::move(desired))};
+  desired = next_request(view, job, desired);
+  changes.has_ended = false;
+  return DeployProgress{false, std::move(changes)};
 }
 
 bool holds_app(const DataJob& job, const DesiredApp* desired) {

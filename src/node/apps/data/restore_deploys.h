@@ -5,16 +5,17 @@
 #include <optional>
 
 #include "node/apps/data/data_view.h"
+#include "records/app_changes.h"
 
 namespace terrace::node {
 
 struct DeployProgress {
   bool is_done = false;
-  std::optional<DesiredApp> request = {};  // to be written
+  std::optional<AppChanges> request = {};  // to be written
 };
 
-// `desired` is empty if the application has no request. Fails if the step does.
-Result<DeployProgress> follow_deploy(const DataView& view, const DataJob& job, DesiredApp desired);
+// Takes the changes along that have waited for the restore. Fails if the step does.
+Result<DeployProgress> follow_deploy(const DataView& view, const DataJob& job, AppChanges changes);
 
 // Returns whether no deploy or run of the job's application may begin. `desired` may be null.
 bool holds_app(const DataJob& job, const DesiredApp* desired);

@@ -25,9 +25,6 @@ namespace terrace::node {
 
 namespace {
 
-// The last good version, on a service that was done in it. Like kDoneLabel, it is no part of a rendering's id.
-constexpr const char* kDoneInLabel = "terrace.done-in";
-
 void add_image_and_labels(const AdditionFacts& facts, const std::string& name, const AppService& service,
                           ServiceAddition& addition) {
   const AppVersion& version = facts.version;
@@ -104,22 +101,25 @@ void spare_services(const AdditionFacts& facts, ServiceAdditions& all) {
   }
 }
 
-// A rollback does not repeat work that the good version has done. It may not be able to run twice.
-void remember_done_services(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
+// Neither a rollback nor a new swarm repeats work that is done. It may not be able to run twice. A job runs in each
+// rollout that finds it.
+void withhold_tasks(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
   const AppRecord& record = facts.record;
-  for (const Service& service : facts.docker.services) {
-    const auto view = std::ranges::find(facts.running, service.name, &ServiceView::name);
-    if (service.app != facts.app || !all.contains(service.name) || view == facts.running.end()) continue;
-    const bool is_done = view->phase == ServicePhase::kDone && service.is_replicated();
-    const std::string done_in =
-        is_done && view->version == record.good.version ? view->version : label_text(service.labels, kDoneInLabel);
-    if (done_in.empty() || done_in != record.good.version) continue;
-    Labels& labels = all.at(service.name).labels;
-    labels[kDoneInLabel] = done_in;
+  for (const auto& [name, service] : services) {
+    const bool is_job = service.mode == ServiceMode::kReplicatedJob;
+    if (service.is_idle() || (!is_job && service.mode != ServiceMode::kReplicated)) continue;
     const Scales& scales = record.target.scales;
-    if (record.phase == AppPhase::kRollingBack && labels.contains(kSupervisedLabel))
-      labels[kDoneLabel] =
-          std::to_string(scales.contains(service.name) ? scales.at(service.name) : services.at(service.name).replicas);
+    const std::string replicas = std::to_string(scales.contains(name) ? scales.at(name) : service.replicas);
+    ServiceAddition& addition = all.at(name);
+    if (facts.is_stopped) addition.without_tasks[""] = is_job ? Labels() : Labels{{kStoppedLabel, replicas}};
+    const bool stays_done =
+        is_job ? !record.is_requested && std::ranges::count(facts.running, name, &ServiceView::name) == 0
+               : addition.labels.contains(kSupervisedLabel);
+    for (const DoneService& done : record.done) {
+      if (done.name != name || !stays_done) continue;
+      addition.without_tasks[done.fingerprint] = {{kDoneLabel, replicas}};
+      if (done.looks_like_server) addition.without_tasks[done.fingerprint][kDoneServerLabel] = "true";
+    }
   }
 }
 
@@ -137,7 +137,7 @@ ServiceAdditions additions_for(const AdditionFacts& facts) {
   mark_needed_servers(services, all);
   add_holds_and_locks(facts, services, all);
   spare_services(facts, all);
-  remember_done_services(facts, services, all);
+  withhold_tasks(facts, services, all);
   return all;
 }
 

@@ -23,6 +23,7 @@ struct AdditionFacts {
   const DockerView& docker;
   const std::vector<ServiceView>& running;
   const VolumeLedger& volumes;
+  bool is_stopped = false;
 };
 
 // Each service of the version has an entry.

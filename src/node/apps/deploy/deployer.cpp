@@ -8,6 +8,7 @@
 #include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/data/job_stops.h"
 #include "node/apps/deploy/cleanup.h"
 #include "node/apps/deploy/image_pulls.h"
 #include "node/apps/runs/unfinished_runs.h"
@@ -28,21 +29,21 @@ std::string Deployer::listing_of(const std::string& app) const {
 // its confinement.
 bool Deployer::has_lost_listing(const std::string& app) const {
   const AppRecord* record = observed_.record(app);
-  const DesiredApp& desired = desired_.apps().at(app);
-  return record != nullptr && !record->listing.empty() && stacks_.applications.empty() && !desired.is_removed &&
-         !desired.unlists;
+  if (record == nullptr || record->listing.empty() || !stacks_.applications.empty()) return false;
+  const DesiredApp desired = desired_.apps().at(app).expected();
+  return !desired.is_removed && !desired.unlists;
 }
 
 // Without its record, an old request for another version may be one that has failed.
 bool Deployer::has_lost_record(const std::string& app) const {
-  const DesiredApp& desired = desired_.apps().at(app);
+  const DesiredApp& desired = accepted(app);
   const auto first = unrecorded_.find(app);
   return first != unrecorded_.end() && first->second == desired.request && !desired.is_removed &&
          std::ranges::count(observed_.services(app), desired.version, &ServiceView::version) == 0;
 }
 
 void Deployer::note_missing_record(const std::string& app) {
-  const DesiredApp& desired = desired_.apps().at(app);
+  const DesiredApp& desired = accepted(app);
   if (observed_.record(app) != nullptr || observed_.services(app).empty()) {
     unrecorded_.erase(app);
   } else {
@@ -101,7 +102,7 @@ Task<Result<std::string>> Deployer::firing_alarm(std::string app) {
 
 Task<void> Deployer::keep_running_images(std::string app) {
   const AppRecord* record = observed_.record(app);
-  if (record == nullptr || !has_ended(record->phase) || record->request != desired_.apps().at(app).request) co_return;
+  if (record == nullptr || !has_ended(record->phase) || record->request != accepted(app).request) co_return;
   const std::string version = record->target.version;
   if (pinned_[app] == version || std::ranges::count(observed_.services(app), version, &ServiceView::version) == 0)
     co_return;
@@ -125,49 +126,74 @@ bool Deployer::waits_for_pulls(const AppView& view, const AppStep& step) {
   return progress.needs_only_time();
 }
 
-Task<Status<>> Deployer::reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies) {
+// Returns whether it has succeeded.
+Task<bool> Deployer::accept(std::string app, size_t count, AppStop stop) {
+  AppChanges changes = desired_.changes_of(app);
+  if (const AppRecord* record = observed_.record(app)) note_outcome(changes, last_rollout(*record));
+  accept_changes(changes, count, refusal_of(app, stop));
+  const Status<> written = co_await desired_.write(app, std::move(changes));
+  warnings_.check("accepting the changes of " + app, written);
+  co_return written.ok();
+}
+
+AppView Deployer::view_of(const std::string& app, const RunBook* runs, const ProxyStates& proxies) {
+  AppView view;
+  view.name = app;
+  view.runs = runs;
+  view.error = errors_[app];
+  view.desired = accepted(app);
+  view.services = observed_.services(app);
+  view.awaits_proxies = proxies.may_miss(view.services);
+  view.closed_ports = observed_.closed_ports(app);
+  view.has_live_runs = accepted(app).is_removed && runs != nullptr &&
+                       std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
+  view.now = now();
+  view.listing = listing_of(app);
+  if (const AppRecord* record = observed_.record(app)) {
+    view.record = with_done_services(*record, view.services);
+    const SecretVersions* versions = desired_.secret_versions(app);
+    view.secrets = versions == nullptr ? record->secrets : *versions;
+  }
+  return view;
+}
+
+Task<Status<>> Deployer::reconcile(const RunBook* runs, DeployTurns turns, ProxyStates proxies) {
   if (is_busy_) co_return Status<>();
   const Status<> removed = co_await remove_pulls(docker_, unwanted_pulls(observed_.records(), observed_.docker()));
   warnings_.check("removing the services that have pulled images", removed);
   std::vector<std::string> names;
-  for (const auto& [app, desired] : desired_.apps()) names.push_back(app);
+  for (const auto& [app, changes] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
   for (const std::string& app : names) {
     note_missing_record(app);
-    if (held.contains(app) || has_lost_listing(app) || has_lost_record(app)) continue;
-    co_await keep_running_images(app);
-    AppView view;
-    view.name = app;
-    view.runs = runs;
-    view.error = errors_[app];
-    view.desired = desired_.apps().at(app);
-    view.services = observed_.services(app);
-    view.awaits_proxies = proxies.may_miss(view.services);
-    view.closed_ports = observed_.closed_ports(app);
-    view.has_live_runs = view.desired->is_removed && runs != nullptr &&
-                         std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
-    view.now = now();
-    view.listing = listing_of(app);
-    if (const AppRecord* record = observed_.record(app)) {
-      view.record = *record;
-      const SecretVersions* versions = desired_.secret_versions(app);
-      view.secrets = versions == nullptr ? record->secrets : *versions;
+    const AppStop stop = turns.stops[app];
+    if (stop.is_held || turns.deferred.contains(app) || has_lost_listing(app)) continue;
+    if (turns.due.contains(app)) {
+      const bool is_accepted = co_await accept(app, turns.due.at(app), stop);
+      if (!is_accepted) continue;
     }
+    if (accepted(app).request.empty() || has_lost_record(app)) continue;
+    co_await keep_running_images(app);
+    AppView view = view_of(app, runs, proxies);
+    view.is_stopped = stays_stopped(stop, accepted(app));
     const Result<std::string> alarm = co_await firing_alarm(app);
     if (alarm.ok()) view.alarm = *alarm;
     if (!alarm.ok()) view.unread_alarm = alarm.error().message;
     AppStep step = next_step(view);
+    if (step.move == AppMove::kNothing && view.record && view.record != *observed_.record(app))
+      step = {AppMove::kWriteRecord, *view.record};
     // Before the record, so that a command that has seen the success also finds the mark.
     std::string good = step.next.good.version;
     if (good.empty() && view.record) good = view.record->good.version;
     co_await record_good_version(app, good);
-    if (step.move != AppMove::kNothing && !waits_for_pulls(view, step)) co_return co_await start(app, std::move(step));
+    if (step.move != AppMove::kNothing && !waits_for_pulls(view, step))
+      co_return co_await start(app, std::move(step), view.is_stopped);
   }
   co_return Status<>();
 }
 
 // Writes the record before it changes Docker, so that a new leader can resume the step.
-Task<Status<>> Deployer::start(std::string app, AppStep step) {
+Task<Status<>> Deployer::start(std::string app, AppStep step, bool is_stopped) {
   const AppRecord record = step.next;
   const AppRecord* previous = observed_.record(app);
   if (step.move != AppMove::kLookUp && previous != nullptr && previous->request != record.request) errors_.erase(app);
@@ -182,8 +208,8 @@ Task<Status<>> Deployer::start(std::string app, AppStep step) {
   is_busy_ = true;
   last_app_ = app;
   Task<void> work;
-  if (step.move == AppMove::kDeploy) work = deploy(app, desired_.apps().at(app), record);
-  if (step.move == AppMove::kLookUp) work = look_up(app, desired_.apps().at(app));
+  if (step.move == AppMove::kDeploy) work = deploy(app, accepted(app), record, is_stopped);
+  if (step.move == AppMove::kLookUp) work = look_up(app, accepted(app));
   if (step.move == AppMove::kPrune) work = prune(app, record);
   if (step.move == AppMove::kRemove) work = remove(app);
   if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
@@ -211,9 +237,9 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
   if (written.ok()) hurry_();
 }
 
-Task<void> Deployer::deploy(std::string app, DesiredApp desired, AppRecord record) {
+Task<void> Deployer::deploy(std::string app, DesiredApp desired, AppRecord record, bool is_stopped) {
   record.listing = listing_of(app);  // also if the deploy fails, so that it is not repeated
-  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, desired, record);
+  const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, desired, record, is_stopped);
   errors_.erase(app);
   if (!deployed.ok() && deployed.error().is_retryable) {
     errors_[app] = deployed.error().why;
@@ -232,7 +258,7 @@ Task<void> Deployer::prune(std::string app, AppRecord record) {
   const Status<> objects = co_await prune_stack(docker_, app, record.services);
   warnings_.check("removing the Docker objects that " + app + " no longer uses", objects);
   std::set<std::string> kept = {record.target.version, record.good.version};
-  if (desired_.apps().contains(app)) kept.insert(desired_.apps().at(app).version);
+  kept.merge(desired_.changes_of(app).versions());
   const Status<> versions = co_await prune_versions(client_, store_, app, std::move(kept));
   warnings_.check("removing old versions of " + app, versions);
 }

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/loop.h"
@@ -13,8 +14,16 @@
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/proxies.h"
 #include "records/apps_report.h"
+#include "records/data_jobs.h"
 
 namespace terrace::node {
+
+// What the order of the requests and the jobs on data allow in a pass.
+struct DeployTurns {
+  std::map<std::string, size_t> due;  // how many of an application's waiting changes
+  std::set<std::string> deferred;     // these applications are left as they are
+  AppStops stops;
+};
 
 class Deployer {
  public:
@@ -34,8 +43,8 @@ class Deployer {
         hurry_(std::move(hurry)) {}
 
   // Starts the next step of one application, unless a step is running. The step continues in the background.
-  // `runs` is null while the runs are unknown. The `held` applications are left as they are.
-  Task<Status<>> reconcile(const RunBook* runs, std::set<std::string> held, ProxyStates proxies);
+  // `runs` is null while the runs are unknown.
+  Task<Status<>> reconcile(const RunBook* runs, DeployTurns turns, ProxyStates proxies);
   bool is_busy() const { return is_busy_; }
   // Returns why the last attempt at each application's deploy must be repeated. A cause may be empty.
   const std::map<std::string, std::string>& obstacles() const { return errors_; }
@@ -45,15 +54,18 @@ class Deployer {
  private:
   Task<Result<std::string>> firing_alarm(std::string app);
   bool waits_for_pulls(const AppView& view, const AppStep& step);
-  Task<Status<>> start(std::string app, AppStep step);
+  Task<bool> accept(std::string app, size_t count, AppStop stop);
+  AppView view_of(const std::string& app, const RunBook* runs, const ProxyStates& proxies);
+  Task<Status<>> start(std::string app, AppStep step, bool is_stopped);
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);
   Task<void> record_good_version(std::string app, std::string version);
   Task<void> look_up(std::string app, DesiredApp desired);
-  Task<void> deploy(std::string app, DesiredApp desired, AppRecord record);
+  Task<void> deploy(std::string app, DesiredApp desired, AppRecord record, bool is_stopped);
   Task<void> prune(std::string app, AppRecord record);
   Task<void> remove(std::string app);
   Task<void> finish_removal(std::string app);
+  const DesiredApp& accepted(const std::string& app) const { return desired_.apps().at(app).accepted; }
   int64_t now() const;
   bool has_lost_listing(const std::string& app) const;
   bool has_lost_record(const std::string& app) const;

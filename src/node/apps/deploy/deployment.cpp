@@ -142,6 +142,13 @@ Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, cons
 }
 
 Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string app, DesiredApp desired) {
+  if (!desired.secrets.empty()) {
+    Result<std::string> holder =
+        co_await add_holder(parts_.store, app, desired.version, desired.secrets, desired.who, desired.time);
+    if (!holder.ok()) co_return Failure{retryable(holder.error().message)};
+    desired.version = std::move(*holder);
+  }
+  if (!desired.looks_up) co_return desired.version;
   Result<Loaded, DeploymentError> loaded = co_await load(app, desired.version);
   if (!loaded.ok()) co_return Failure{loaded.error()};
   AppVersion version = std::move(loaded->stored.version);
@@ -194,12 +201,12 @@ Task<Status<DeploymentError>> AppDeployment::pull_first(std::string app, const L
 
 Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string& app, const Loaded& loaded,
                                                               const DesiredApp& desired, const SecretVersions& secrets,
-                                                              AppRecord& record) const {
+                                                              bool is_stopped, AppRecord& record) const {
   const Composition& whole = loaded.composition;
   const AppTarget& target = record.target;
   const std::vector<ServiceView> running = parts_.observed.services(app);
-  ServiceAdditions added = additions_for(
-      {app, loaded.stored.version, whole, loaded.logins, record, parts_.observed.docker(), running, parts_.volumes});
+  ServiceAdditions added = additions_for({app, loaded.stored.version, whole, loaded.logins, record,
+                                          parts_.observed.docker(), running, parts_.volumes, is_stopped});
   Waits waits = record.waits.value_or(Waits());
   std::set<std::string> withheld;
   if (record.waits) {
@@ -222,7 +229,8 @@ Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string&
   return rendering;
 }
 
-Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record) {
+Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record,
+                                                               bool is_stopped) {
   const std::string name = record.target.version;
   Result<Loaded, DeploymentError> loaded = co_await load(app, name);
   if (!loaded.ok()) co_return Failure{loaded.error()};
@@ -258,7 +266,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!placed.ok())
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
-  Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, desired, secrets, record);
+  Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, desired, secrets, is_stopped, record);
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   CO_TRY(co_await submit(app, *loaded, std::move(*rendering)));
   co_return record;

@@ -44,13 +44,15 @@ class AppDeployment {
   explicit AppDeployment(Parts parts)
       : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}
 
-  // Looks up the tags of the desired version, and chooses its defaults. Returns the name of the version that has both.
+  // Gives the desired version its new secrets, looks up its tags, and chooses its defaults. Returns the result's name.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
   // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
   Task<Status<>> keep_running_images(std::string app, std::string version);
   // Deploys those services of the record's target that wait for no other. Returns the record, updated with the
-  // rendering. The services of other versions stay, unless a new service needs their port or volume.
-  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, DesiredApp desired, AppRecord record);
+  // rendering. The services of other versions stay, unless a new service needs their port or volume. With `is_stopped`,
+  // they get no replicas.
+  Task<Result<AppRecord, DeploymentError>> deploy(std::string app, DesiredApp desired, AppRecord record,
+                                                  bool is_stopped);
 
  private:
   struct Loaded {
@@ -73,7 +75,7 @@ class AppDeployment {
   // Notes the rendering in the record. The first part also plans the record's migrations and waits.
   Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
                                                  const DesiredApp& desired, const SecretVersions& secrets,
-                                                 AppRecord& record) const;
+                                                 bool is_stopped, AppRecord& record) const;
   Task<Result<std::string, DeploymentError>> secret_value(std::string app, NewSecret secret);
   Task<Status<DeploymentError>> fill_in_variables(std::string app, Rendering& rendering);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);

@@ -51,29 +51,24 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder,
   return view;
 }
 
-std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, DesiredApp>& desired,
-                                         bool may_change, std::vector<std::string>* problems) {
+std::vector<RepositoryChange> changes_of(const RepositoryView& view, const AllChanges& all, bool may_change,
+                                         std::vector<std::string>* problems) {
   std::vector<RepositoryChange> changes;
   if (!view.exists) return changes;
+  const auto add = [&](const std::string& app, const std::string& id, AppChange change, const AppFiles& files) {
+    change.change = {id, change.removes ? "remove" : "deploy", "", 0, {"repository"}};
+    if (!all.contains(app) || all.at(app).find_dropped(id) == nullptr) changes.push_back({app, std::move(change), files});
+  };
   for (const auto& [name, files] : view.applications) {
     const std::string version = version_of(files);
     const std::string revision = view.revisions.contains(name) ? view.revisions.at(name) : version;
-    const auto known = desired.find(name);
-    const bool is_new = known == desired.end();
-    if (!is_new && (!may_change || known->second.repository == revision)) continue;
-    DesiredApp next = is_new ? DesiredApp{} : known->second;  // the scales stay
-    if (next.is_removed) next.scales.clear();
-    next.version = version;
-    next.repository = revision;
-    next.is_removed = false;
-    next.looks_up = next.migrates = true;
-    next.request = "repository " + revision;
-    next.who = "repository";
-    changes.push_back({name, std::move(next), files});
+    if (all.contains(name) && (!may_change || all.at(name).expected().repository == revision)) continue;
+    add(name, "repository " + revision, {.version = NewVersion{version, true, true}, .repository = revision}, files);
   }
   if (!may_change) return changes;
   std::vector<std::string> gone;
-  for (const auto& [name, app] : desired) {
+  for (const auto& [name, each] : all) {
+    const DesiredApp app = each.expected();
     const bool is_broken = std::find(view.broken.begin(), view.broken.end(), name) != view.broken.end();
     if (!app.repository.empty() && !app.is_removed && !is_broken && !view.applications.contains(name))
       gone.push_back(name);
@@ -84,14 +79,8 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::
         "\"terrace apps remove NAME\".");
     return changes;
   }
-  for (const std::string& name : gone) {
-    DesiredApp next = desired.at(name);
-    next.is_removed = true;
-    next.maintenance.reset();
-    next.repository.clear();  // an operator may now deploy an application of this name
-    next.request = "repository without " + name;
-    changes.push_back({name, std::move(next), {}});
-  }
+  // An operator may then deploy an application of this name.
+  for (const std::string& name : gone) add(name, "repository without " + name, {.removes = true, .repository = ""}, {});
   return changes;
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "records/apps.h"
+#include "records/app_changes.h"
 
 namespace terrace::node {
 
@@ -28,12 +28,12 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder,
 // One change of the desired state that makes the cluster follow the repository.
 struct RepositoryChange {
   std::string name;
-  DesiredApp desired;
-  AppFiles files;  // of the version; empty for a removal
+  AppChange change;  // without its time
+  AppFiles files;    // of the version; empty for a removal
 };
 // Returns the changes for `view`. `may_change` is false while this node's checkout may be older than the one that was
 // last deployed: then only new applications are added.
-std::vector<RepositoryChange> changes_of(const RepositoryView& view, const std::map<std::string, DesiredApp>& desired,
-                                         bool may_change, std::vector<std::string>* problems);
+std::vector<RepositoryChange> changes_of(const RepositoryView& view, const AllChanges& all, bool may_change,
+                                         std::vector<std::string>* problems);
 
 }  // namespace terrace::node

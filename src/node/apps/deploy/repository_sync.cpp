@@ -31,15 +31,21 @@ Task<Status<>> RepositorySync::reconcile() {
       changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);
   for (const RepositoryChange& each : changes) {
     if (desired_.unreadable().contains(each.name)) continue;
-    DesiredApp app = each.desired;
-    app.time = rfc3339(clock_.wall());
-    if (!each.files.empty()) {
-      AppVersion version{each.files, app.who, app.time};
-      const Result<std::string> name = co_await add_version(store_, each.name, app.version, std::move(version));
+    AppChange change = each.change;
+    change.sent = whole_milliseconds(clock_.wall());
+    change.change.time = change.sent / 1000;
+    if (std::optional<NewVersion>& deployed = change.version) {
+      AppVersion version{each.files, change.change.origin.who, rfc3339(clock_.wall())};
+      const Result<std::string> name = co_await add_version(store_, each.name, deployed->name, std::move(version));
       if (!name.ok()) co_return Failure{name.error()};
-      app.version = *name;
+      deployed->name = *name;
     }
-    const Status<> written = co_await desired_.write(each.name, std::move(app));
+    AppChanges next = desired_.changes_of(each.name);
+    if (next.waiting.size() >= kMaxWaitingChanges) continue;
+    // The repository may return to a revision that was cancelled.
+    std::erase_if(next.dropped, [](const DroppedChange& other) { return other.id.starts_with("repository "); });
+    next.waiting.push_back(std::move(change));
+    const Status<> written = co_await desired_.write(each.name, std::move(next));
     if (!written.ok()) co_return written;
   }
   co_return Status<>();

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "node/apps/runs/start_order.h"
+#include "node/apps/runs/unfinished_runs.h"
 
 namespace terrace::node {
 
@@ -114,12 +115,16 @@ AppStep succeeded(AppRecord record, int64_t now) {
   record.retries = 0;
   record.waits.reset();
   record.changed.clear();
+  std::erase_if(record.done, [&](const DoneService& each) {
+    return !record.fingerprints.contains(each.name) || record.fingerprints.at(each.name) != each.fingerprint;
+  });
   if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
     phase = AppPhase::kRunning;
     record.good = record.target;
     record.failed.clear();
     record.why.clear();
     record.failed_task.clear();
+    record.failed_run.clear();
   }
   return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
 }
@@ -154,6 +159,7 @@ struct MigrationProgress {
   bool is_active = false;
   bool is_complete = false;  // all have succeeded, also those that were not due at first
   std::string failure = {};
+  std::string failed_run = {};
 };
 
 MigrationProgress migration_progress(const AppView& view, const AppRecord& record) {
@@ -168,6 +174,7 @@ MigrationProgress migration_progress(const AppView& view, const AppRecord& recor
       ++successes;
     } else if (progress.failure.empty()) {
       progress.failure = fmt::format("the migration {} failed: {}", name, run->why);
+      progress.failed_run = run->id;
     }
   }
   progress.is_complete = successes == record.migrations.size();
@@ -266,7 +273,10 @@ AppStep watch(const AppView& view) {
   if (record.phase == AppPhase::kRollingBack && has_waits) return watch_rollback_order(view);
   const MigrationProgress migrations = migration_progress(view, record);
   if (migrations.is_active) return migrations.failure.empty() ? start_what_is_due(view) : AppStep{};
-  if (!migrations.failure.empty()) return step_after_failure(record, migrations.failure, view.now);
+  if (!migrations.failure.empty()) {
+    record.failed_run = migrations.failed_run;
+    return step_after_failure(record, migrations.failure, view.now);
+  }
   if (record.stage == AppStage::kMigrations) {
     if (record.waits) return start_what_is_due(view);
     record.stage = AppStage::kWhole;
@@ -301,13 +311,6 @@ AppStep continue_rollout(const AppView& view) {
       std::ranges::none_of(view.services, is_current))
     return deploy(record, record.target, record.phase, view.now);
   return watch(view);
-}
-
-// A rollout can fail while one of its migrations runs.
-bool has_active_migration(const AppView& view) {
-  return view.runs != nullptr && std::ranges::any_of(view.runs->runs, [&](const Run& run) {
-           return run.app == view.name && run.kind == RunKind::kMigration && run.is_active();
-         });
 }
 
 // `apps secret set` stores the value before its request, so the rollout may have begun without the request. To submit
@@ -378,6 +381,24 @@ AppStep step_after_failure(const AppRecord& record, const std::string& why, int6
   return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
 }
 
+AppRecord with_done_services(AppRecord record, const std::vector<ServiceView>& services) {
+  for (const ServiceView& each : services) {
+    if (!is_rendered(record, each) || each.deploy != record.deploy || !record.fingerprints.contains(each.name))
+      continue;
+    const DoneService done{each.name, record.fingerprints.at(each.name),
+                           each.warnings.contains(warning_code::kServerDone)};
+    const auto is_it = [&](const DoneService& other) {
+      return other.name == done.name && other.fingerprint == done.fingerprint;
+    };
+    if (each.phase != ServicePhase::kDone || each.is_global) {
+      std::erase_if(record.done, is_it);
+    } else if (std::ranges::none_of(record.done, is_it)) {
+      record.done.push_back(done);
+    }
+  }
+  return record;
+}
+
 void follow_secrets(AppRecord& record, SecretVersions current, const std::string& managed) {
   record.good_secrets.erase(managed);
   std::erase_if(record.kept_secrets, [&](const auto& each) {
@@ -436,18 +457,22 @@ AppStep next_step(const AppView& view) {
   }
   // A later request waits until the migrations have ended.
   if (view.record && view.record->stage == AppStage::kMigrations) return continue_rollout(view);
-  if (!view.record || (view.record->request != desired.request && !has_active_migration(view))) {
-    if (desired.looks_up) return {AppMove::kLookUp, {}};
+  // A rollout can fail while one of its migrations runs.
+  const bool migrates = view.runs != nullptr && has_active_migration(*view.runs, view.name);
+  if (!view.record || (view.record->request != desired.request && !migrates)) {
+    if (desired.needs_look_up()) return {AppMove::kLookUp, {}};
     AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
     record.request = desired.request;
     if (view.record && rolls_out_requested_secret(view)) return {AppMove::kWriteRecord, std::move(record)};
     record.failed.clear();
     record.why.clear();
     record.failed_task.clear();
+    record.failed_run.clear();
     record.missing_volumes.clear();
     record.is_requested = true;
     record.retries = 0;
-    record.stage = desired.migrates ? AppStage::kDependencies : AppStage::kWhole;
+    if (desired.empty_volumes && desired.empty_volumes->request == desired.request) record.done.clear();
+    record.stage = desired.migrates && !view.is_stopped ? AppStage::kDependencies : AppStage::kWhole;
     return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;

@@ -29,6 +29,7 @@ struct AppView {
   bool awaits_proxies = false;                           // ProxyStates::may_miss() its services
   std::map<std::string, std::string> closed_ports = {};  // ObservedState::closed_ports()
   bool has_live_runs = false;
+  bool is_stopped = false;  // its rollouts start no task and no migration
 };
 
 enum class AppMove : uint8_t {
@@ -47,6 +48,9 @@ struct AppStep {
 };
 
 AppStep next_step(const AppView& view);
+
+// Notes which services of the record's rendering are done.
+AppRecord with_done_services(AppRecord record, const std::vector<ServiceView>& services);
 
 // Returns the step after the target of `record` has failed: a rollback to the last good version, then one to its
 // values of secrets, or else the phase kFailed. `task` is the one that has failed, if there is one.

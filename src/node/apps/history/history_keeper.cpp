@@ -20,13 +20,6 @@ Task<Status<>> HistoryKeeper::reconcile(const DataBook* data, const DatabaseBook
   co_return Status<>();
 }
 
-Change HistoryKeeper::change_of(const std::string& app, const AppRecord& record) const {
-  for (const HistoryEntry& each : stored_.value().entries) {
-    if (each.app == app && each.change.id == record.request) return each.change;
-  }
-  return {record.request, "deploy", "", record.since, {kAutomatic}};
-}
-
 void HistoryKeeper::add_to(AppsReport& report) const {
   std::map<std::string, const HistoryEntry*> last;
   for (const HistoryEntry& each : stored_.value().entries) {

@@ -20,8 +20,6 @@ class HistoryKeeper {
   void note_move(std::string app, std::string detail);
   // The desired and the observed state must be loaded. `data` is null while it is unknown.
   Task<Status<>> reconcile(const DataBook* data, const DatabaseBook& databases);
-  // Returns the change that a record belongs to. If its entry is gone, terrace stands in for its sender.
-  Change change_of(const std::string& app, const AppRecord& record) const;
   void add_to(AppsReport& report) const;
 
  private:

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "app/stack_settings.h"
-#include "aws/timestamp.h"
-#include "base/age.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -26,36 +25,25 @@ HistoryEntry& add_entry(AppHistory& history, const std::string& app, Change chan
   return history.entries.emplace_back(HistoryEntry{app, ++history.marks[app].number, std::move(change)});
 }
 
-Change change_of(const DesiredApp& desired, int64_t now) {
-  if (desired.change && desired.change->id == desired.request) return *desired.change;
-  const char* action = desired.is_removed ? "remove" : desired.migrates ? "deploy" : "change";
-  const std::optional<Duration> time = aws::parse_timestamp(desired.time);
-  return {desired.request, action, "", time ? whole_seconds(*time) : now, {desired.who}};
+bool is_open_rollout(const HistoryEntry& entry, const std::string& app) {
+  return entry.outcome == outcome::kRunning && entry.app == app && !entry.version.empty();
 }
 
-// An application has at most one.
-HistoryEntry* open_rollout(AppHistory& history, const std::string& app) {
-  const auto found = std::ranges::find_if(history.entries, [&](const HistoryEntry& each) {
-    return each.outcome == outcome::kRunning && each.app == app && !each.version.empty();
-  });
-  return found == history.entries.end() ? nullptr : &*found;
-}
-
-// Returns the entry of a rollout that goes on after all, or null.
-HistoryEntry* reopened_rollout(AppHistory& history, const std::string& app, const std::string& request) {
-  const auto found = std::ranges::find_if(history.entries, [&](const HistoryEntry& each) {
-    return each.outcome == outcome::kSuperseded && each.app == app && each.change.id == request;
-  });
-  if (found == history.entries.end()) return nullptr;
-  found->outcome = outcome::kRunning;
-  return &*found;
+// Enters a request, unless it has an open entry.
+void enter_request(AppHistory& history, const std::string& app, Change change, const std::string& version, int64_t now) {
+  const auto is_it = [&](const HistoryEntry& each) {
+    return is_open_rollout(each, app) && each.change.id == one_line(change.id);
+  };
+  if (version.empty() || std::ranges::any_of(history.entries, is_it)) return;
+  if (change.time == 0) change.time = now;
+  add_entry(history, app, std::move(change)).version = one_line(version);
 }
 
 void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryView& view) {
-  const DesiredApp& desired = view.desired.at(entry.app);
+  const DesiredApp& desired = view.desired.at(entry.app).accepted;
   const auto services = view.services.find(entry.app);
   if (entry.change.id == one_line(desired.request)) {
-    if (entry.version.empty() || entry.change.action != "secret")
+    if (entry.change.action != "secret" || record == nullptr || record->request != desired.request || record->is_requested)
       entry.version = one_line(desired.version);  // the look-up of tags gives it another name
     if (desired.is_removed && record == nullptr && services == view.services.end()) entry.outcome = outcome::kSucceeded;
   }
@@ -89,30 +77,47 @@ Origin origin_of_secrets(const std::string& app, const std::vector<std::string>&
   return newest.requester.value_or(Origin{kAutomatic});
 }
 
-void follow_app(AppHistory& history, const std::string& app, const DesiredApp& desired, const HistoryView& view) {
+void follow_request(HistoryEntry& entry, const AppChanges& changes, const AppRecord* record, const HistoryView& view) {
+  if (changes.find_waiting(entry.change.id) != nullptr) return;
+  const bool is_accepted = entry.change.id == one_line(changes.accepted.request);
+  if (const DroppedChange* dropped = is_accepted ? nullptr : changes.find_dropped(entry.change.id)) {
+    entry.outcome = dropped->refusal.empty() ? outcome::kCancelled : outcome::kFailed;
+    entry.why = one_line(dropped->refusal);
+    return;
+  }
+  follow_rollout(entry, record, view);
+  if (!is_accepted && entry.outcome == outcome::kRunning) entry.outcome = outcome::kSuperseded;
+}
+
+void follow_app(AppHistory& history, const std::string& app, const AppChanges& changes, const HistoryView& view) {
+  const DesiredApp& desired = changes.accepted;
   const AppRecord* record = view.records.contains(app) ? &view.records.at(app) : nullptr;
   HistoryMark& mark = history.marks[app];
-  HistoryEntry* open = open_rollout(history, app);
-  if (mark.request != desired.request && desired.withdrawn && desired.withdrawn->back_to == desired.request) {
-    if (open != nullptr) open->outcome = outcome::kCancelled;
-    mark.request = desired.request;
-    open = reopened_rollout(history, app, desired.request);
-  } else if (mark.request != desired.request) {
-    if (open != nullptr) follow_rollout(*open, record, view);
-    if (open != nullptr && open->outcome == outcome::kRunning) open->outcome = outcome::kSuperseded;
-    mark.request = desired.request;
+  const auto is_open = [&](const HistoryEntry& each) {
+    return is_open_rollout(each, app) && each.change.id == one_line(desired.request);
+  };
+  // The leader of 0.4.0 has marked a request while it waited.
+  const bool was_marked = changes.find_waiting(mark.request) != nullptr || changes.find_dropped(mark.request) != nullptr;
+  if (std::exchange(mark.request, desired.request) != desired.request) {
     // A restore has the entry of its job.
-    open = desired.job == desired.request ? nullptr : &add_entry(history, app, change_of(desired, view.now));
-  } else if (open == nullptr && record != nullptr && record->request == desired.request) {
+    if (desired.job != desired.request && !was_marked)
+      enter_request(history, app, change_of(desired), desired.version, view.now);
+  } else if (record != nullptr && record->request == desired.request && std::ranges::none_of(history.entries, is_open)) {
     // A rotation, or a value that was changed in SSM, is deployed without a request.
-    if (const auto keys = changed_secrets(mark.secrets, record->secrets); !keys.empty()) {
-      open = &add_entry(history, app,
-                        {desired.request, "secret", fmt::format("{}", fmt::join(keys, ", ")), view.now,
-                         origin_of_secrets(app, keys, view.databases)});
-      open->version = record->target.version;
-    }
+    if (const auto keys = changed_secrets(mark.secrets, record->secrets); !keys.empty())
+      enter_request(history, app,
+                    {desired.request, "secret", fmt::format("{}", fmt::join(keys, ", ")), view.now,
+                     origin_of_secrets(app, keys, view.databases)},
+                    record->target.version, view.now);
   }
-  if (open != nullptr) follow_rollout(*open, record, view);
+  std::string version = desired.version;
+  for (const AppChange& each : changes.waiting) {
+    if (each.version) version = each.version->name;
+    enter_request(history, app, each.change, version, view.now);
+  }
+  for (HistoryEntry& entry : history.entries) {
+    if (is_open_rollout(entry, app)) follow_request(entry, changes, record, view);
+  }
   mark.secrets = record == nullptr ? SecretVersions() : record->secrets;
   if (desired.maintenance && mark.maintenance != desired.maintenance->change.id) {
     mark.maintenance = desired.maintenance->change.id;
@@ -172,7 +177,7 @@ void drop_old_entries(std::vector<HistoryEntry>& entries) {
 
 AppHistory next_history(AppHistory history, const HistoryView& view) {
   if (view.data != nullptr) follow_jobs(history, *view.data);
-  for (const auto& [app, desired] : view.desired) follow_app(history, app, desired, view);
+  for (const auto& [app, changes] : view.desired) follow_app(history, app, changes, view);
   for (const TaskMove& move : view.moves)
     add_entry(history, move.app, {"", "move", move.detail, move.time, {kAutomatic}}).outcome = outcome::kStarted;
   drop_old_entries(history.entries);

@@ -23,7 +23,7 @@ struct TaskMove {
 };
 
 struct HistoryView {
-  const std::map<std::string, DesiredApp>& desired;
+  const AllChanges& desired;
   const AppRecords& records;
   const std::map<std::string, std::vector<ServiceView>>& services;
   const DataBook* data;  // null while it is unknown

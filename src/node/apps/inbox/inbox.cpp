@@ -103,7 +103,7 @@ JobRequests Inbox::for_jobs() const {
   return {contents_.jobs, queue().deferred_jobs, contents_.job_cancels};
 }
 
-std::set<std::string> Inbox::deferred_apps() const {
+DeployTurns Inbox::for_deploys() const {
   RequestQueue current = queue();
   for (const PendingRequest& each : current.requests) {
     const AppRecord* record = parts_.observed.record(each.app);
@@ -111,20 +111,22 @@ std::set<std::string> Inbox::deferred_apps() const {
         each.doing.empty())
       current.deferred_apps.insert(each.app);
   }
-  return std::move(current.deferred_apps);
+  return {std::move(current.due_changes), std::move(current.deferred_apps), parts_.data.stops()};
 }
 
-Task<Status<>> Inbox::withdraw_deploys() {
+Task<Status<>> Inbox::cancel_changes() {
   if (contents_.cancels.empty()) co_return Status<>();
   const RequestQueue before = queue();
   for (const PendingRequest& request : before.requests) {
     const auto cancel = contents_.cancels.find({request.app, request.id});
     if (request.type != PendingRequest::kChange || cancel == contents_.cancels.end() || !request.why_final.empty())
       continue;
-    const AppRecord* record = parts_.observed.record(request.app);
-    const Change earlier = record == nullptr ? Change() : parts_.history.change_of(request.app, *record);
-    DesiredApp desired = without_request(parts_.desired.apps().at(request.app), record, earlier, cancel->second);
-    CO_TRY(co_await parts_.desired.write(request.app, std::move(desired)));
+    AppChanges changes = parts_.desired.changes_of(request.app);
+    const auto id_of = [](const AppChange& each) { return short_request_id(each.change.id); };
+    const auto change = std::ranges::find(changes.waiting, request.id, id_of);
+    if (change == changes.waiting.end()) continue;
+    drop_change(changes, {change->change.id, cancel->second});
+    CO_TRY(co_await parts_.desired.write(request.app, std::move(changes)));
     parts_.log.write(LogLevel::kInfo, request.title() + " of " + request.app + " was cancelled by " + cancel->second);
   }
   co_return Status<>();

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/apps/data/data_keeper.h"
-#include "node/apps/history/history_keeper.h"
+#include "node/apps/deploy/deployer.h"
 #include "node/apps/inbox/queue.h"
 
 namespace terrace::node {
@@ -19,7 +19,6 @@ class Inbox {
     BucketStore& store;
     DesiredState& desired;
     const ObservedState& observed;
-    const HistoryKeeper& history;
     const RunKeeper& runs;
     const DataKeeper& data;
     Log& log;
@@ -34,10 +33,10 @@ class Inbox {
 
   RunRequests for_runs() const;
   JobRequests for_jobs() const;
-  // Returns the applications whose deploys must wait, for an earlier request or for the list of those.
-  std::set<std::string> deferred_apps() const;
+  // A deploy also waits while the earlier requests are unknown.
+  DeployTurns for_deploys() const;
 
-  Task<Status<>> withdraw_deploys();
+  Task<Status<>> cancel_changes();
   Task<Status<>> delete_handled();
   // `obstacles` are the causes for which deploys are repeated, by application.
   void add_to(AppsReport& report, const std::map<std::string, std::string>& obstacles) const;

@@ -22,6 +22,8 @@ struct QueueEntry {
   bool has_begun = false;
   const DataRequest* data = nullptr;  // of a job
   const DataJob* job = nullptr;       // once that has begun
+  const AppChange* change = nullptr;  // that waits
+  int64_t place = request.sent;       // in the order
 
   bool is(PendingRequest::Type type) const { return request.type == type; }
 };
@@ -80,10 +82,14 @@ class QueueBuilder {
   RequestQueue build() {
     add_jobs();
     add_runs();
-    for (const auto& [app, desired] : view_.desired) add_change(app, desired);
+    for (const auto& [app, changes] : view_.desired) {
+      add_rollout(app, changes.accepted);
+      add_changes(app, changes.waiting);
+    }
     std::ranges::sort(entries_, {},
-                      [](const QueueEntry& each) { return std::tie(each.request.sent, each.request.id); });
+                      [](const QueueEntry& each) { return std::tuple(each.place, each.change, each.request.id); });
     RequestQueue queue;
+    std::map<std::string, size_t> turns;  // of each application's changes that have not begun
     for (const QueueEntry& entry : entries_) {
       PendingRequest& request = queue.requests.emplace_back(entry.request);
       bool is_deferred = false;
@@ -94,17 +100,26 @@ class QueueBuilder {
         if (is_before || is_awaited(other, entry)) request.awaited.insert(other.request.id);
       }
       request.waits_since = entry.job != nullptr ? entry.job->since : request.sent / 1000;
+      if (entry.is(PendingRequest::kChange) && !entry.has_begun && turns[request.app]++ == 0 && is_deferred)
+        queue.deferred_apps.insert(request.app);
+      if (entry.change != nullptr && !is_deferred && (entry.change->removes || !is_migrating(request.app)))
+        queue.due_changes[request.app] = static_cast<size_t>(entry.change - view_.desired.at(request.app).waiting.data()) + 1;
       if (!is_deferred) continue;
-      if (entry.is(PendingRequest::kChange)) queue.deferred_apps.insert(request.app);
       if (entry.is(PendingRequest::kRun)) queue.deferred_runs.insert(Run{request.app, request.id, ""}.name());
       if (entry.is(PendingRequest::kJob)) queue.deferred_jobs.insert(request.id);
     }
+    std::ranges::stable_sort(queue.requests, {}, &PendingRequest::sent);
     return queue;
   }
 
  private:
   const DesiredApp* desired_of(const std::string& app) const {
-    return view_.desired.contains(app) ? &view_.desired.at(app) : nullptr;
+    return view_.desired.contains(app) ? &view_.desired.at(app).accepted : nullptr;
+  }
+
+  bool is_migrating(const std::string& app) const {
+    return (view_.records.contains(app) && view_.records.at(app).stage == AppStage::kMigrations) ||
+           has_active_migration(view_.runs, app);
   }
 
   bool is_rolling_out(const std::string& app) const {
@@ -155,7 +170,7 @@ class QueueBuilder {
     }
   }
 
-  void add_change(const std::string& app, const DesiredApp& desired) {
+  void add_rollout(const std::string& app, const DesiredApp& desired) {
     const auto record = view_.records.find(app);
     // Without a record, the removal is done, or the application is left as it is.
     if (record == view_.records.end() && (desired.is_removed || deployed_.contains(app))) return;
@@ -168,16 +183,32 @@ class QueueBuilder {
       request.doing = desired.is_removed                ? "Removing the services"
                       : phase == AppPhase::kRollingBack ? "Rolling back"
                                                         : "Deploying";
-      const bool is_first = record->second.good.version.empty() && !desired.is_removed;
-      request.why_final =
-          fmt::format("The cluster has begun it. A new deploy, or \"terrace apps {} {}\", takes its place.",
-                      is_first ? "remove" : "rollback", app);
-    } else if (request.kind == "secret") {
-      request.why_final = "The secret has its new value already. To undo that, set it again.";
-    } else if (is_deployed_by_a_job(app) || desired.request == desired.job) {
-      request.why_final = "It starts the tasks after a restore.";
     }
+    const bool is_first = (record == view_.records.end() || record->second.good.version.empty()) && !desired.is_removed;
+    request.why_final =
+        fmt::format("The cluster has begun it. A new deploy, or \"terrace apps {} {}\", takes its place.",
+                    is_first ? "remove" : "rollback", app);
+    if (!has_begun && (is_deployed_by_a_job(app) || desired.request == desired.job))
+      request.why_final = "It starts the tasks after a restore.";
     entries_.push_back({std::move(request), has_begun});
+  }
+
+  // Their places never decrease, whatever the senders' clocks say.
+  void add_changes(const std::string& app, const std::vector<AppChange>& changes) {
+    int64_t place = 0;
+    size_t first = entries_.size();  // of those that share it
+    for (const AppChange& change : changes) {
+      const auto is_between = [&](const Run& run) {
+        const int64_t sent = pending_run(run).sent;
+        return run.app == app && sent > place && sent < change.sent;
+      };
+      if (std::ranges::any_of(view_.requested_runs, is_between)) first = entries_.size();
+      place = std::max(place, change.sent);
+      PendingRequest request = pending_change(app, change);
+      if (request.kind == "secret") request.why_final = "The secret has its new value already. To undo that, set it again.";
+      entries_.push_back({.request = std::move(request), .change = &change});
+      for (size_t i = first; i < entries_.size(); ++i) entries_[i].place = place;
+    }
   }
 
   // Returns whether `entry`, which has not begun, must let `other` go first.
@@ -218,23 +249,6 @@ class QueueBuilder {
 
 RequestQueue queue_of(const QueueView& view) {
   return QueueBuilder(view).build();
-}
-
-DesiredApp without_request(DesiredApp desired, const AppRecord* record, const Change& earlier, const std::string& who) {
-  const std::string request = record == nullptr ? "no-" + desired.request : record->request;
-  desired.withdrawn = {desired.request, request, who};
-  desired.request = request;
-  desired.is_removed = record == nullptr || record->phase == AppPhase::kRemoving;
-  desired.looks_up = desired.unlists = false;
-  if (record == nullptr) return desired;
-  desired.version = record->target.version;
-  desired.scales = record->target.scales;
-  desired.restarts = record->target.restarts;
-  desired.migrates = record->stage != AppStage::kWhole;
-  desired.change = earlier;
-  desired.who = earlier.origin.who;
-  desired.time = rfc3339(std::chrono::seconds(earlier.time));
-  return desired;
 }
 
 }  // namespace terrace::node

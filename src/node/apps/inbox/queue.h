@@ -3,6 +3,7 @@
 //
 // A request begins once all earlier ones have begun, and the earlier backups, restores and deletions have done their
 // work. Only a deploy may pass them, to take the place of one that has not ended. So no request waits for a later one.
+// The waiting changes of an application take their turn together, at the place of the last, unless a run lies between.
 #pragma once
 
 #include <map>
@@ -16,7 +17,7 @@
 namespace terrace::node {
 
 struct QueueView {
-  const std::map<std::string, DesiredApp>& desired;
+  const AllChanges& desired;
   const AppRecords& records;
   const DockerView& docker;
   const RunBook& runs;
@@ -27,16 +28,13 @@ struct QueueView {
 
 struct RequestQueue {
   std::vector<PendingRequest> requests;  // the oldest first
+  std::map<std::string, size_t> due_changes;  // how many of an application's waiting changes have their turn
   // Those that may not begin yet.
-  std::set<std::string> deferred_apps;  // whose DesiredApp waits
+  std::set<std::string> deferred_apps;  // whose next rollout waits
   std::set<std::string> deferred_runs;  // by Run::name()
   std::set<std::string> deferred_jobs;  // by ID
 };
 
 RequestQueue queue_of(const QueueView& view);
-
-// Returns the desired state without its request, which must not have begun. `record` is null before the first deploy.
-// `earlier` is the change that the record belongs to.
-DesiredApp without_request(DesiredApp desired, const AppRecord* record, const Change& earlier, const std::string& who);
 
 }  // namespace terrace::node

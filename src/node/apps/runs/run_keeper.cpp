@@ -41,7 +41,7 @@ RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
                data.wanted_runs(),
                std::move(requests.deferred),
                std::move(requests.cancelled)};
-  const std::set<std::string> held = data.held_apps(), half_restored = data.half_restored_apps();
+  AppStops stops = data.stops();
   for (const auto& [name, record] : parts_.observed.records()) {
     if (record.phase == AppPhase::kRemoving) continue;
     RunApp& app = view.apps[name];
@@ -51,9 +51,9 @@ RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
       if (each.version == app.version)
         app.services[each.name] = {each.schedule, whole_seconds(each.timeout), each.retries};
     }
-    app.is_settled = is_settled(record.phase, !app.services.empty()) && !held.contains(name);
-    app.is_good =
-        app.is_settled && !app.services.empty() && record.good.version == app.version && !half_restored.contains(name);
+    app.is_settled = is_settled(record.phase, !app.services.empty()) && !stops[name].is_held;
+    app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version &&
+                  !stops[name].is_half_restored();
     if (record.stage == AppStage::kMigrations) app.migrations = due_migrations(name, record, book());
   }
   return view;

@@ -21,10 +21,7 @@ class DataRuns {
  public:
   virtual ~DataRuns() = default;
   virtual std::optional<std::vector<Run>> wanted_runs() const = 0;  // see RunView::data_runs
-  // Returns the applications of which no other run may begin.
-  virtual std::set<std::string> held_apps() const = 0;
-  // Returns those that a failed restore has left stopped, until a deploy is requested. Their schedules wait.
-  virtual std::set<std::string> half_restored_apps() const = 0;
+  virtual AppStops stops() const = 0;
   // Fails with kRefused if the run can never start.
   virtual Task<Result<nlohmann::json>> spec_of(Run run) = 0;
 };

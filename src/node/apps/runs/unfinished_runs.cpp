@@ -1,5 +1,6 @@
 #include "node/apps/runs/unfinished_runs.h"
 
+#include <algorithm>
 #include <map>
 
 #include "docker/labels.h"
@@ -28,6 +29,11 @@ std::vector<const Run*> unfinished_runs(const RunBook& book, const docker::Docke
     if (run.kind != RunKind::kData && (run.is_active() || live.contains(run.name()))) runs.push_back(&run);
   }
   return runs;
+}
+
+bool has_active_migration(const RunBook& book, const std::string& app) {
+  return std::ranges::any_of(
+      book.runs, [&](const Run& run) { return run.app == app && run.kind == RunKind::kMigration && run.is_active(); });
 }
 
 }  // namespace terrace::node

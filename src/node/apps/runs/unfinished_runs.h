@@ -16,4 +16,6 @@ std::set<std::string> live_runs(const docker::DockerView& docker);
 // Returns the runs that are active or live, without those of the jobs on data.
 std::vector<const Run*> unfinished_runs(const RunBook& book, const docker::DockerView& docker);
 
+bool has_active_migration(const RunBook& book, const std::string& app);
+
 }  // namespace terrace::node

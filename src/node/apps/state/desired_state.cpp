@@ -32,7 +32,7 @@ Task<Result<bool>> DesiredState::poll(std::map<std::string, AppRecord> records, 
   const Result<Stored<Notification>> stored = co_await kAppsNotification.read(store_, IfDamaged::kNoValue);
   if (!stored.ok()) co_return Failure{stored.error()};
   const std::string notification = stored->object.body;
-  const bool is_notified = !loaded_ || notification != notification_;
+  const bool is_notified = !loaded_ || notification_ != notification;
   if (is_notified) activity_.note();
   const bool reloads = is_notified || now - *loaded_ >= (activity_.is_recent() ? kReloadInterval : kIdleReloadInterval);
   if (reloads) {
@@ -51,7 +51,7 @@ Task<Result<bool>> DesiredState::poll(std::map<std::string, AppRecord> records, 
 Task<Status<>> DesiredState::load_apps() {
   const Result<std::vector<ListedObject>> listed = co_await store_.list(kDesiredApp.prefix());
   if (!listed.ok()) co_return Failure{listed.error()};
-  std::map<std::string, Stored<DesiredApp>> all;
+  std::map<std::string, Stored<AppChanges>> all;
   std::map<std::string, Error> unreadable;
   for (const ListedObject& each : *listed) {
     const std::optional<std::vector<std::string>> names = kDesiredApp.names_in(each.key);
@@ -62,7 +62,7 @@ Task<Status<>> DesiredState::load_apps() {
       all.insert(*known);
       continue;
     }
-    Result<Stored<DesiredApp>> stored = co_await kDesiredApp.of(name).read(store_);
+    Result<Stored<AppChanges>> stored = co_await kDesiredApp.of(name).read(store_);
     if (!stored.ok() && !needs_operator(stored.error())) co_return Failure{stored.error()};
     warnings_.check("the request of " + name, stored);
     if (!stored.ok()) unreadable[name] = stored.error();
@@ -71,7 +71,7 @@ Task<Status<>> DesiredState::load_apps() {
   stored_ = std::move(all);
   unreadable_ = std::move(unreadable);
   apps_.clear();
-  for (const auto& [name, stored] : stored_) apps_[name] = *stored.value;
+  for (const auto& [name, stored] : stored_) apps_[name] = caught_up(*stored.value, std::nullopt);
   co_return Status<>();
 }
 
@@ -95,32 +95,40 @@ Task<Status<>> DesiredState::load_secret_versions(std::map<std::string, AppRecor
   co_return Status<>();
 }
 
-Task<Status<>> DesiredState::write(std::string app, DesiredApp desired) {
+void DesiredState::catch_up(const ObservedState& observed) {
+  for (const auto& [app, stored] : stored_) {
+    std::optional<LastRollout> last;
+    if (const AppRecord* record = observed.record(app)) last = last_rollout(*record);
+    if (!last && !observed.services_by_app().contains(app)) last.emplace();  // or else its record is lost
+    apps_[app] = caught_up(stored.value.value_or(AppChanges()), last);
+  }
+}
+
+Task<Status<>> DesiredState::write(std::string app, AppChanges changes) {
   const auto record = kDesiredApp.of(app);
-  const Result<Stored<DesiredApp>> stored = co_await record.read(store_);
+  const std::optional<AppChanges> known = stored_.contains(app) ? stored_.at(app).value : std::nullopt;
+  const Result<Stored<AppChanges>> stored = co_await record.read(store_);
   if (!stored.ok()) co_return Failure{stored.error()};
-  if (stored->value != (apps_.contains(app) ? std::optional(apps_.at(app)) : std::nullopt))
-    co_return fail_with(Error::kConflict, "another process has changed " + record.key);
-  CO_TRY(co_await record.update(store_, stored->object, desired));
-  apps_[app] = std::move(desired);
-  co_return Status<>();
+  Status<> written = fail_with(Error::kConflict, "another process has changed " + record.key);
+  if (stored->value == known) written = co_await record.update(store_, stored->object, changes);
+  if (!written.ok()) {
+    notification_.reset();  // so that the next poll reloads
+    co_return written;
+  }
+  stored_[app] = {changes, {}};
+  apps_[app] = std::move(changes);
+  co_return written;
 }
 
 Task<Status<>> DesiredState::set_version(std::string app, std::string request, std::string version) {
-  const auto record = kDesiredApp.of(app);
-  const Result<Stored<DesiredApp>> stored = co_await record.read(store_);
-  if (!stored.ok()) co_return Failure{stored.error()};
-  if (!stored->value) co_return Failure{record.lost()};
-  DesiredApp desired = *stored->value;
-  if (desired.request == request && desired.looks_up) {
-    desired.version = std::move(version);
-    desired.looks_up = false;
-    const Status<> written = co_await record.update(store_, stored->object, desired);
-    // After a conflict, the next pass finds the new request.
-    if (!written.ok()) co_return written.error().code == Error::kConflict ? Status<>() : written;
-  }
-  apps_[app] = std::move(desired);
-  co_return Status<>();
+  AppChanges changes = changes_of(app);
+  if (changes.accepted.request != request) co_return Status<>();
+  changes.accepted.version = std::move(version);
+  changes.accepted.looks_up = false;
+  changes.accepted.secrets.clear();
+  const Status<> written = co_await write(app, std::move(changes));
+  // After a conflict, the next pass finds the new request.
+  co_return written.ok() || written.error().code != Error::kConflict ? written : Status<>();
 }
 
 const SecretVersions* DesiredState::secret_versions(const std::string& app) const {

@@ -1,4 +1,4 @@
-// The swarm leader's cache of the desired state: each application's request in the bucket, and the current versions of
+// The swarm leader's cache of the desired state: each application's changes in the bucket, and the current versions of
 // its secrets.
 #pragma once
 
@@ -7,9 +7,10 @@
 #include <string>
 
 #include "aws/client.h"
+#include "node/apps/state/observed_state.h"
 #include "node/runtime/activity.h"
 #include "node/runtime/warn_once.h"
-#include "records/apps.h"
+#include "records/app_changes.h"
 #include "records/bucket_store.h"
 #include "records/catalog.h"
 
@@ -32,15 +33,20 @@ class DesiredState {
   // Returns whether a reload has succeeded. Until then, an application may be missing from apps().
   bool is_loaded() const { return loaded_.has_value(); }
 
-  const std::map<std::string, DesiredApp>& apps() const { return apps_; }
-  // Returns null for an application without a request.
-  const DesiredApp* find(const std::string& app) const { return apps_.contains(app) ? &apps_.at(app) : nullptr; }
+  // Sorts the requests of 0.4.0 by the applications' records. Until then, they count as accepted.
+  void catch_up(const ObservedState& observed);
+
+  const AllChanges& apps() const { return apps_; }
+  // Returns the accepted state, or null for an application without a request.
+  const DesiredApp* find(const std::string& app) const { return apps_.contains(app) ? &apps_.at(app).accepted : nullptr; }
+  // Returns a copy for write().
+  AppChanges changes_of(const std::string& app) const { return apps_.contains(app) ? apps_.at(app) : AppChanges(); }
   // Returns the applications whose requests can't be read. They are not among apps().
   const std::map<std::string, Error>& unreadable() const { return unreadable_; }
   // Returns why the last poll has failed.
   const std::optional<Error>& error() const { return error_; }
   // Writes an application's desired state to the bucket and the cache, unless it has changed since the last reload.
-  Task<Status<>> write(std::string app, DesiredApp desired);
+  Task<Status<>> write(std::string app, AppChanges changes);
   // Completes the look-up of a request with its version, unless another request has replaced it.
   Task<Status<>> set_version(std::string app, std::string request, std::string version);
 
@@ -64,9 +70,9 @@ class DesiredState {
   std::optional<Duration> polled_;  // all times are monotonic
   std::optional<Duration> loaded_;
   Duration secrets_due_{0};
-  std::string notification_;  // as of the last reload
-  std::map<std::string, DesiredApp> apps_;
-  std::map<std::string, Stored<DesiredApp>> stored_;  // as last read
+  std::optional<std::string> notification_;  // as of the last reload
+  AllChanges apps_;
+  std::map<std::string, Stored<AppChanges>> stored_;  // as last read or written
   std::map<std::string, Error> unreadable_;
   std::optional<Error> error_;
   std::map<std::string, SecretVersions> secret_versions_;

@@ -58,11 +58,12 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.failed = record.failed;
   report.why = record.why;
   report.failed_task = record.failed_task;
+  report.failed_run = record.failed_run;
   report.missing_volumes = record.missing_volumes;
   report.scales = record.target.scales;
   report.restarts = record.target.restarts;
   if (desired.maintenance) report.maintenance_id = desired.maintenance->change.id;
-  if (desired.maintenance && desired.is_in_maintenance()) report.maintenance = desired.maintenance->change;
+  if (desired.maintenance && desired.maintenance->is_on) report.maintenance = desired.maintenance->change;
   for (const auto& [key, version] : record.kept_secrets) report.rejected_secrets.insert(key);
   report.services = std::move(services);
   // Services of the previous version stay until this one runs.

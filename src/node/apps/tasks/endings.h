@@ -11,7 +11,7 @@ namespace terrace::node {
 
 // The value of kSupervisedLabel on a service that another one needs healthy.
 inline constexpr const char* kNeededServer = "server";
-// Keeps the result of looks_like_server() after the tasks are gone. Like kDoneLabel, it is no part of a rendering's id.
+// Keeps the result of looks_like_server() after the tasks are gone.
 inline constexpr const char* kDoneServerLabel = "terrace.done-server";
 
 enum class Ending : uint8_t {
