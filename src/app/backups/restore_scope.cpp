@@ -29,6 +29,33 @@ const AppBackup* default_backup(const std::vector<AppBackup>& backups, const std
   return best;
 }
 
+LaterRestores later_restores(const AppBackup& chosen, const std::vector<AppBackup>& backups,
+                             const std::vector<DataJobReport>& jobs, const std::string& app,
+                             const std::set<std::string>& lost) {
+  const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
+  LaterRestores later;
+  for (const AppBackup& each : backups) {
+    if (each.time <= chosen.time) continue;
+    const bool precedes_one =
+        std::ranges::any_of(lost, [&](const std::string& part) { return each.was_replaced(part); });
+    later.is_unclear = later.is_unclear || precedes_one;  // the report has only the jobs of a day
+    if (std::ranges::any_of(each.volumes(), is_lost)) later.newer.emplace_back(&each, precedes_one);
+  }
+  const DataJobReport* last = nullptr;
+  for (const DataJobReport& job : jobs) {
+    const bool has_lost = job.scope.only.empty() || std::ranges::any_of(job.scope.only, is_lost);
+    if (job.app == app && job.has_replaced && job.ended > chosen.time && has_lost) last = &job;
+  }
+  if (last == nullptr) return later;
+  later.is_unclear = last->source != chosen.id;
+  const auto source = std::ranges::find(backups, last->source, &AppBackup::id);
+  if (!later.is_unclear || source == backups.end()) return later;
+  later.source = &*source;
+  const bool has_all = last->state == DataJobState::kSucceeded && !last->scope.is_for_lost &&
+                       std::ranges::includes(last->scope.is_whole() ? source->volumes() : last->scope.only, lost);
+  return has_all ? LaterRestores{.source = later.source, .has_all = true} : later;
+}
+
 void narrow_restore(DataRequest& request, const std::vector<VolumeReport>& present) {
   const RestoreScope& scope = request.scope;
   if (scope.is_whole()) return;
@@ -71,6 +98,10 @@ const DataJobReport* first_of_same_restores(const std::vector<DataJobReport>& jo
     }
   }
   return first;
+}
+
+std::string undo_backup(const DataJobReport& restore) {
+  return restore.first_backup.empty() ? restore.backup : restore.first_backup;
 }
 
 }  // namespace terrace::inline app

@@ -217,7 +217,7 @@ constexpr Command kVolumeCommands[] = {
 }  // namespace
 
 std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
-  const std::string& backup = job.first_backup.empty() ? job.backup : job.first_backup;
+  const std::string backup = app::undo_backup(job);
   if (backup.empty() || !scope) return "";
   const std::string command = fmt::format("terrace apps restore {} {}{}{}", job.app, backup, app::scope_options(*scope),
                                           takes_secrets ? " -secrets" : "");

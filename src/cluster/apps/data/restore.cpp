@@ -41,11 +41,6 @@ std::set<std::string> wanted_parts(const RestoreOptions& options, const AppsRepo
   return lost;
 }
 
-bool has_restored_all(const DataJobReport& job, const AppBackup& source, const std::set<std::string>& volumes) {
-  return job.state == DataJobState::kSucceeded && !job.scope.is_for_lost &&
-         std::ranges::includes(job.scope.is_whole() ? source.volumes() : job.scope.only, volumes);
-}
-
 std::string listing_advice(const RestoreOptions& options) {
   return fmt::format("To list the backups, run \"terrace apps backups {}{}\".",
                      options.from.empty() ? "" : "-from=" + options.from + " ", options.app);
@@ -143,8 +138,11 @@ class Restore {
     if (chosen == nullptr)
       return refuse(options_.app + " has no backup, except from before a restore",
                     "Name one. " + listing_advice(options_));
-    const bool chooses_for_lost = options_.scope.is_for_lost && options_.backup.empty() && !wanted.empty();
-    backup_ = chooses_for_lost ? restored_since(*chosen, backups, wanted) : *chosen;
+    app::LaterRestores later;
+    if (options_.scope.is_for_lost && options_.backup.empty() && !wanted.empty())
+      later = app::later_restores(*chosen, backups, report_.data.value().jobs, target_, wanted);
+    explain_later_restores(*chosen, later);
+    backup_ = later.has_all ? *later.source : *chosen;
     for (const std::string& part : options_.scope.only) {
       if (!app::parts_of(backup_).contains(part))
         return refuse(fmt::format("The backup {} does not have {}", backup_.id, part),
@@ -157,7 +155,10 @@ class Restore {
         backups, {}, [](const AppBackup& each) { return std::pair(each.is_partial(), each.time); });
     if (newest.is_partial() && newest.time > backup_.time && options_.scope.is_whole())
       apps_.reporter.caution(fmt::format("The backup {} is newer. It has {}.", newest.id, contents_of(newest)));
-    if (options_.scope.is_for_lost && chosen->id == backup_.id) name_newer_backups(backups, wanted);
+    for (const auto& [newer, was_replaced] : later.newer)
+      apps_.reporter.caution(
+          fmt::format("The backup {} is newer, but {}. To restore it instead, name it.", newer->id,
+                      was_replaced ? "may have data that a restore has replaced" : "lacks a lost volume"));
     for (const std::string& warning : backup_.warnings) apps_.reporter.caution(warning);
     const DataReport& data = report_.data.value();
     const auto is_failed_check = [&](const DataProblem& each) {
@@ -168,47 +169,18 @@ class Restore {
     return {};
   }
 
-  void name_newer_backups(const std::vector<AppBackup>& backups, const std::set<std::string>& lost) const {
-    for (const AppBackup& each : backups) {
-      const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
-      if (each.time <= backup_.time || std::ranges::none_of(each.volumes(), is_lost)) continue;
-      const auto was_replaced = [&](const std::string& part) { return each.was_replaced(part); };
-      apps_.reporter.caution(fmt::format("The backup {} is newer, but {}. To restore it instead, name it.", each.id,
-                                         std::ranges::any_of(lost, was_replaced)
-                                             ? "may have data that a restore has replaced"
-                                             : "lacks a lost volume"));
-    }
-  }
-
-  // Returns the backup whose data the lost volumes have got since `newest`, or else `newest`. No later backup has that
-  // data, so this warns if it can't tell.
-  const AppBackup& restored_since(const AppBackup& newest, const std::vector<AppBackup>& backups,
-                                  const std::set<std::string>& lost) const {
-    const auto is_lost = [&](const std::string& part) { return lost.contains(part); };
-    const DataJobReport* last = nullptr;
-    for (const DataJobReport& job : report_.data.value().jobs) {
-      const bool has_lost = job.scope.only.empty() || std::ranges::any_of(job.scope.only, is_lost);
-      if (job.app == target_ && job.has_replaced && job.ended > newest.time && has_lost) last = &job;
-    }
-    // The report has only the jobs of a day.
-    const auto precedes_one = [&](const AppBackup& each) {
-      return each.time > newest.time &&
-             std::ranges::any_of(lost, [&](const std::string& part) { return each.was_replaced(part); });
-    };
-    if (last != nullptr ? last->source == newest.id : std::ranges::none_of(backups, precedes_one)) return newest;
-    const auto source = last == nullptr ? backups.end() : std::ranges::find(backups, last->source, &AppBackup::id);
-    if (source != backups.end() && has_restored_all(*last, *source, lost)) {
-      apps_.reporter.note(fmt::format(
-          "The lost data came from the backup {}, which was restored later than {} was taken.", source->id, newest.id));
-      return *source;
-    }
+  void explain_later_restores(const AppBackup& chosen, const app::LaterRestores& later) const {
+    if (later.has_all)
+      apps_.reporter.note(
+          fmt::format("The lost data came from the backup {}, which was restored later than {} was taken.",
+                      later.source->id, chosen.id));
+    if (!later.is_unclear) return;
     apps_.reporter.caution(fmt::format(
         "A restore or a copy came after the backup {}, so that may bring back data that you have replaced. "
         "To get the result of that command again, {}.",
-        newest.id,
-        source == backups.end() ? "repeat it for the lost volumes only"
-                                : fmt::format("run \"terrace apps restore {} {} -lost\"", target_, source->id)));
-    return newest;
+        chosen.id,
+        later.source == nullptr ? "repeat it for the lost volumes only"
+                                : fmt::format("run \"terrace apps restore {} {} -lost\"", target_, later.source->id)));
   }
 
   Status<> check_target() const {

@@ -74,7 +74,7 @@ void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) 
 }
 
 void explain_half_restored(AppReport& app, const DataJob& job, const DataJobReport& report) {
-  const std::string& undo = report.first_backup.empty() ? report.backup : report.first_backup;
+  const std::string undo = undo_backup(report);
   app.stop = StopCause::kHalfRestored;
   app.undo = "terrace apps restore " + app.name + (undo.empty() ? "" : " " + undo);
   for (ServiceView& service : app.services) {
