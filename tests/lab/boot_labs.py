@@ -320,7 +320,8 @@ class ReleasedNodes(BootCase):
             one.cwd = folder
             one.run("exec", program, "new", "harbor", "-allow-ssh-cidr=192.0.2.1/32")
         old, new = old / "harbor", new / "harbor"
-        (new / "nodes/common/files/etc/note").write_text("Today's files may equal the release's.\n")
+        with open(new / "nodes/common/units/terraced.service", "a") as unit:
+            unit.write("# A difference from the release, so that each change of the files restarts the agent.\n")
         self.cluster = one.cwd = shutil.copytree(old, old.with_name("running"), symlinks=True)
         one.run("exec", released, "up", "-auto-approve", "worker")
         one.until_well(1, seconds=300)
