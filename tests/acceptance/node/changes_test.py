@@ -99,24 +99,27 @@ class Changes(cancel_test.RequestsCase):
         self.send("scale", "half", "web=3")
         failed = int(time.time()) + 1
         # As 0.4.0 has stored it.
-        source = {"id": "20261201-030000-aaaa", "app": "half", "kind": "manual", "time": reports.ago(90), "parts": []}
+        source = {"id": "20261201-030000-aaaa", "app": "half", "key": "key", "time": reports.ago(90), "parts": []}
         request = {"kind": "restore", "app": "half", "time": reports.ago(60), "source": source}
         job = {"id": "0000aaaa", "request": request, "steps": []}
         job |= {"state": "failed", "error": "It broke.", "stopped": ["web"], "replaced": True}
         job["since"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(failed))
         book = json.dumps({"jobs": [job], "applications": {}})
-        self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/apps/data.json", Body=book)
+        self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/apps/data.json", Body=book[:-1])
         with self.engine.lock:
             self.engine.drop(list(self.engine.services.values()))
         self.node.start(path=f"{self.engine.path}:{os.environ['PATH']}")
+        until("the book is damaged", lambda: "data.json is damaged" in self.account.object("etcd/apps/status.json"), 90)
+        self.assertEqual((self.state("half")["ended"], self.state("seeded")["ended"]), (True, True), "nothing begins")
+        self.account.s3.put_object(Bucket=self.account.bucket, Key="etcd/apps/data.json", Body=book)
 
         until("both have their services", lambda: self.spec("half_web") and self.spec("seeded_seed"), 120)
         self.settle("half")
         self.assertEqual((self.replicas("half_web"), self.replicas("seeded_seed")), (0, 0))
-        self.assertEqual(self.outcomes("half")[-2:], [("deploy", "failed"), ("scale", "failed")])
+        self.assertEqual(self.outcomes("half")[2:4], [("deploy", "failed"), ("scale", "failed")])
         self.assertEqual(self.state("half")["stopped"]["cause"], "half restored")
-        self.assertIn("half replaced", self.fails(1, "restart", "half"))
-        self.assertIn("half replaced", self.apps("deploy", folder))
+        self.assertIn("after a failed restore", self.fails(1, "restart", "half"))
+        self.assertIn("A restore has failed", self.apps("deploy", folder))
         self.assertEqual((self.replicas("half_web"), self.state("half").get("stopped")), (2, None))
         self.assertEqual(self.state("seeded")["done"], 1)
         self.apps("restart", "seeded", "seed")
