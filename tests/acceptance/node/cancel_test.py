@@ -41,6 +41,9 @@ class Cancel(RequestsCase):
         self.until_published()
         self.apps("deploy", self.app("shop", SHOP % 1))
 
+    def wanted(self) -> Any:
+        return json.loads(self.account.object("etcd/apps/wanted/shop.json"))
+
     def start_endless_run(self) -> tuple[str, dict[str, Any]]:
         """Returns the run's ID and its task."""
         tasks: list[dict[str, Any]] = []
@@ -75,7 +78,7 @@ class Cancel(RequestsCase):
             command = [terrace.program, "apps", "remove", "-auto-approve", "shop"]
             removal = self.enterContext(subprocess.Popen(command, cwd=terrace.directory, env=terrace.environment))
             self.addCleanup(removal.kill)
-            until("it is stored", lambda: '"removed"' in self.account.object("etcd/apps/wanted/shop.json"), 30)
+            until("it is stored", lambda: self.wanted().get("removed"), 30)
             choices = [line.split()[4] for line in self.fails(1, "cancel", "shop").splitlines() if "#" in line]
             self.assertEqual(choices[0], run)
             for each in choices:
@@ -102,16 +105,13 @@ class Cancel(RequestsCase):
         self.assertEqual((container["Command"], container.get("Args")), (["sh", "-c", "echo a"], None))
 
     def test_a_deploy_goes_on_with_the_requests_that_join_it(self) -> None:
-        def wanted() -> Any:
-            return json.loads(self.account.object("etcd/apps/wanted/shop.json"))
-
         for version, is_cancelled in (3, False), (4, True):
             with self.without_leader():
-                before, folder = wanted()["request"], self.app("shop", SHOP % version)
+                before, folder = self.wanted()["request"], self.app("shop", SHOP % version)
                 deploy = self.enterContext(self.cluster.terrace.start("apps", "deploy", folder))
                 self.addCleanup(deploy.kill)
-                until("it is stored", lambda before=before: wanted()["request"] != before, 30)
-                first = wanted()["request"][:8]
+                until("it is stored", lambda before=before: self.wanted()["request"] != before, 30)
+                first = self.wanted()["request"][:8]
                 self.assertIn(first, self.apps("scale", "-detach", "shop", f"web={version}"))
                 last = self.as_json("restart", "-detach", "shop")["request"][:8]
                 self.assertIn(f"terrace apps cancel shop {last}", self.fails(1, "cancel", "shop"))
@@ -128,7 +128,7 @@ class Cancel(RequestsCase):
         with self.without_leader():
             removal = self.as_json("remove", "-auto-approve", "-detach", "shop")["request"]
             self.fails(1, "scale", "-detach", "shop", "web=2")
-            self.assertEqual(json.loads(self.account.object("etcd/apps/wanted/shop.json"))["request"], removal)
+            self.assertEqual(self.wanted()["request"], removal)
 
     def test_what_has_ended_or_is_unknown_is_refused(self) -> None:
         run = self.as_json("run", "shop", "web")["id"]

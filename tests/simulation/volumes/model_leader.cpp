@@ -263,7 +263,8 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
     if (step.kind != DataStep::kSwap) continue;
     const RestoredCopy& copy = *std::ranges::find(step.copies, volume, &RestoredCopy::name);
     replace_files(copy, mark);
-    requests_judge_.swap(job.request.app, copy.source + " " + copy.snapshot);
+    // A step whose end no leader has stored is taken again.
+    if (!is_new_) requests_judge_.swap(job.request.app, copy.source + " " + copy.snapshot);
   }
   if (fails) return Failure{std::string("the node's disk is full")};
   return std::optional(node::StepResult{.snapshot = id});
@@ -296,6 +297,7 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
       return done_if(node::are_tasks_stopped(view(), job));
     case DataStep::kRecord:
       if (job.backup.version.empty()) job.backup.version = desired.at(app).accepted.version;  // it is removed
+      if (job.backup.version.empty()) return Failure{std::string("it has no version")};
       if (job.request.kind == DataJobKind::kBackup) requests_judge_.use_data(app, "a backup is taken");
       if (std::ranges::count(backups[app], job.backup) == 0) backups[app].push_back(job.backup);
       return done_if(true);
