@@ -66,6 +66,21 @@ TEST(History, EachRequestEndsWithItsOwnOutcome) {
   EXPECT_EQ(scene.history.entries[2].why, "web: exit code 3");
 }
 
+TEST(History, JoinedChangesEndTogetherAndADroppedOneAlone) {
+  Scene scene;
+  AppChanges& changes = scene.desired["shop"];
+  changes.waiting = {{.change = {"1", "deploy", "", 1, {"ada"}}, .version = NewVersion{"version 1"}},
+                     {.change = {"2", "scale", "", 1, {"bob"}}},
+                     {.change = {"3", "restart", "", 1, {"eve"}}}};
+  scene.pass();
+  drop_change(changes, {"2", "ada"});
+  accept_changes(changes, 2);
+  scene.pass();
+  scene.reach(AppPhase::kRunning);
+  EXPECT_THAT(scene.pass(),
+              ElementsAre("v1 deploy by ada: succeeded", "v2 scale by bob: cancelled", "v3 restart by eve: succeeded"));
+}
+
 TEST(History, AnOlderCommandDoesNotInheritTheLastSender) {
   Scene scene;
   scene.request("1", "deploy");

@@ -30,7 +30,8 @@ bool is_open_rollout(const HistoryEntry& entry, const std::string& app) {
 }
 
 // Enters a request, unless it has an open entry.
-void enter_request(AppHistory& history, const std::string& app, Change change, const std::string& version, int64_t now) {
+void enter_request(AppHistory& history, const std::string& app, Change change, const std::string& version,
+                   int64_t now) {
   const auto is_it = [&](const HistoryEntry& each) {
     return is_open_rollout(each, app) && each.change.id == one_line(change.id);
   };
@@ -39,11 +40,13 @@ void enter_request(AppHistory& history, const std::string& app, Change change, c
   add_entry(history, app, std::move(change)).version = one_line(version);
 }
 
-void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryView& view) {
+// `request` is the entry's own, or the one that completes it.
+void follow_rollout(HistoryEntry& entry, const std::string& request, const AppRecord* record, const HistoryView& view) {
   const DesiredApp& desired = view.desired.at(entry.app).accepted;
   const auto services = view.services.find(entry.app);
-  if (entry.change.id == one_line(desired.request)) {
-    if (entry.change.action != "secret" || record == nullptr || record->request != desired.request || record->is_requested)
+  if (request == desired.request) {
+    if (entry.change.action != "secret" || record == nullptr || record->request != desired.request ||
+        record->is_requested)
       entry.version = one_line(desired.version);  // the look-up of tags gives it another name
     if (desired.is_removed && record == nullptr && services == view.services.end()) entry.outcome = outcome::kSucceeded;
   }
@@ -53,7 +56,7 @@ void follow_rollout(HistoryEntry& entry, const AppRecord* record, const HistoryV
         entry.images.insert(one_line(each.image));
     }
   }
-  if (record == nullptr || one_line(record->request) != entry.change.id || !has_ended(record->phase)) return;
+  if (record == nullptr || record->request != request || !has_ended(record->phase)) return;
   entry.outcome = record->phase == AppPhase::kRunning      ? outcome::kSucceeded
                   : record->phase == AppPhase::kRolledBack ? outcome::kRolledBack
                                                            : outcome::kFailed;
@@ -79,13 +82,16 @@ Origin origin_of_secrets(const std::string& app, const std::vector<std::string>&
 
 void follow_request(HistoryEntry& entry, const AppChanges& changes, const AppRecord* record, const HistoryView& view) {
   if (changes.find_waiting(entry.change.id) != nullptr) return;
-  const bool is_accepted = entry.change.id == one_line(changes.accepted.request);
+  const DesiredApp& accepted = changes.accepted;
+  std::string request = entry.change.id == one_line(accepted.request) ? accepted.request : entry.change.id;
+  if (accepted.joined && accepted.joined->earlier.contains(request)) request = accepted.joined->request;
+  const bool is_accepted = request == accepted.request;
   if (const DroppedChange* dropped = is_accepted ? nullptr : changes.find_dropped(entry.change.id)) {
     entry.outcome = dropped->refusal.empty() ? outcome::kCancelled : outcome::kFailed;
     entry.why = one_line(dropped->refusal);
     return;
   }
-  follow_rollout(entry, record, view);
+  follow_rollout(entry, request, record, view);
   if (!is_accepted && entry.outcome == outcome::kRunning) entry.outcome = outcome::kSuperseded;
 }
 
@@ -97,12 +103,14 @@ void follow_app(AppHistory& history, const std::string& app, const AppChanges& c
     return is_open_rollout(each, app) && each.change.id == one_line(desired.request);
   };
   // The leader of 0.4.0 has marked a request while it waited.
-  const bool was_marked = changes.find_waiting(mark.request) != nullptr || changes.find_dropped(mark.request) != nullptr;
+  const bool was_marked =
+      changes.find_waiting(mark.request) != nullptr || changes.find_dropped(mark.request) != nullptr;
   if (std::exchange(mark.request, desired.request) != desired.request) {
     // A restore has the entry of its job.
     if (desired.job != desired.request && !was_marked)
       enter_request(history, app, change_of(desired), desired.version, view.now);
-  } else if (record != nullptr && record->request == desired.request && std::ranges::none_of(history.entries, is_open)) {
+  } else if (record != nullptr && record->request == desired.request &&
+             std::ranges::none_of(history.entries, is_open)) {
     // A rotation, or a value that was changed in SSM, is deployed without a request.
     if (const auto keys = changed_secrets(mark.secrets, record->secrets); !keys.empty())
       enter_request(history, app,
