@@ -133,10 +133,6 @@ bool EtcdNode::can_restart_etcd() const {
 // etcd reads whom to trust, and which peers to accept, when it starts.
 Task<Status<>> EtcdNode::reload_trust() {
   if (!can_restart_etcd()) co_return Status<>();
-  if (!process_.is_strict()) {
-    const bool all_named = co_await agent_.peers_are_named();
-    if (all_named) process_.be_strict();
-  }
   if (!process_.is_outdated()) co_return Status<>();
   std::string purpose = "to load the trusted CAs";
   const Result<bool> restarted = co_await restart_in_turn(std::move(purpose));

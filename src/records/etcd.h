@@ -30,8 +30,8 @@ struct Report {
   bool has_data = false;
   std::string token;  // of its data
   uint64_t generation = 0;
-  bool named = false;        // its certificate names it as a member of etcd; those of earlier agents do not
-  std::string restore = {};  // the restore request that it has seen in the marker; earlier agents do not say
+  bool named = false;        // its certificate names it as a member of etcd. Only agents up to 0.4.0 ask
+  std::string restore = {};  // the restore request that it has seen in the marker
   bool operator==(const Report&) const = default;
 };
 
@@ -79,7 +79,7 @@ struct ClusterReport {
   std::vector<std::string> alarms;
   std::string newest_snapshot;  // key; empty for none
   std::optional<BackupAnswer> backup;
-  std::optional<UpdateReport> updates = {};  // nullopt with older agents
+  std::optional<UpdateReport> updates = {};  // reports from before 0.4.0 may lack it
 };
 
 struct BackupRequest {

@@ -236,7 +236,6 @@ Task<void> EtcdAgent::observe() {
   view_.saved = saved_;
   view_.released = released_;
   observe_disk();
-  view_.named = effects_.process.is_named();
   view_.running = co_await effects_.process.running();
   view_.serves_privately = view_.running && effects_.process.serves_privately();
 
@@ -341,18 +340,6 @@ Task<void> EtcdAgent::perform_under_lock(Action action) {
   check(unlocked);
 }
 
-Task<bool> EtcdAgent::peers_are_named() {
-  if (!seen_.cluster || !seen_.named) co_return false;
-  const std::vector<Member> members = seen_.cluster->members;
-  for (const Member& each : members) {
-    if (each.address == me_.address) continue;
-    if (each.name.empty()) co_return false;
-    const Result<Stored<Report>> report = co_await kMemberReport.of(each.name).read(effects_.store);
-    if (!report.ok() || !report->value || !report->value->named) co_return false;
-  }
-  co_return true;
-}
-
 Task<void> EtcdAgent::start(EtcdStart how) {
   check(co_await effects_.process.start(how));
 }
@@ -377,8 +364,6 @@ Task<void> EtcdAgent::seed() {
   how.fresh = true;
   how.token = record.token;
   how.privately = policy_.commit_before_serving;
-  // The whole group has reported.
-  how.strictly = std::all_of(view_.reports.begin(), view_.reports.end(), [](const Report& each) { return each.named; });
   co_await start(how);
 }
 
@@ -479,7 +464,6 @@ Task<void> EtcdAgent::join(uint64_t member) {
   how.members = view_.cluster->members;
   for (Member& each : how.members)
     if (each.id == member) each.name = me_.instance;
-  how.strictly = co_await peers_are_named();
   co_await start(how);
 }
 

@@ -50,9 +50,6 @@ class EtcdAgent {
   // One look and one step. Gives what was done.
   Task<Action> step();
 
-  // Whether every other member of the last look has told of a certificate that names it as one.
-  Task<bool> peers_are_named();
-
   // As the last look saw it, never half of one, and what the last step decided.
   const View& view() const { return seen_; }
   const Action& action() const { return action_; }

@@ -46,7 +46,6 @@ struct EtcdStart {
   std::vector<Member> members;  // of the cluster to join
   std::string token;
   bool privately = false;  // clients are heard at kPrivateEndpoint only
-  bool strictly = false;   // peers must show a certificate that names them as members; once so, always so
 };
 
 // etcd on this node: its process and its data.
@@ -62,8 +61,6 @@ class EtcdProcess {
   virtual Task<void> stop() = 0;  // it has ended when this returns, if need be by force
   virtual Task<bool> running() = 0;
   virtual bool serves_privately() = 0;
-  // Whether this node's certificate names it as a member.
-  virtual bool is_named() = 0;
   // Moves data and record away; one earlier set is kept.
   virtual Task<Status<>> put_aside() = 0;
   // Makes data out of the snapshot `key` of the store for a cluster of this node alone, under `record`.

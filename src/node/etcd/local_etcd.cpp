@@ -1,6 +1,5 @@
 #include "node/etcd/local_etcd.h"
 
-#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -91,29 +90,14 @@ bool LocalEtcd::serves_privately() {
   return text_at(document, "listen-client-urls") == std::string("https://") + kPrivateEndpoint;
 }
 
-bool LocalEtcd::is_named() {
-  const Result<std::string, FileError> text = files_.read(tls_.certificate);
-  const Result<pki::Certificate> mine = pki::read_certificate(text.ok() ? *text : "");
-  if (!mine.ok()) return false;
-  return std::find(mine->names.dns.begin(), mine->names.dns.end(), kMemberName) != mine->names.dns.end();
-}
-
 // What etcd shows, whom it trusts and, of its peers, by which name it knows them (etcd's option allowed-hostname).
 Json LocalEtcd::security(bool of_peers) const {
   Json security{{"cert-file", tls_.certificate},
                 {"key-file", tls_.key},
                 {"trusted-ca-file", trusted_},
                 {"client-cert-auth", true}};
-  if (of_peers && strict_) security["allowed-hostname"] = Json::array({kMemberName});
+  if (of_peers) security["allowed-hostname"] = Json::array({kMemberName});
   return security;
-}
-
-bool LocalEtcd::is_strict() {
-  if (strict_) return true;
-  const Result<std::string, FileError> text = files_.read(paths_.etcd_config);
-  const Json document = checked_json(text.ok() ? *text : "");
-  strict_ = !list_at(object_at(document, kPeerSecurity), "allowed-hostname").empty();
-  return strict_;
 }
 
 bool LocalEtcd::is_outdated() {
@@ -138,7 +122,6 @@ Status<> LocalEtcd::write_configuration(const EtcdStart& how) {
   const std::string client = "https://" + client_endpoint(address_);
   std::vector<Member> members = how.members;
   if (members.empty()) members.push_back(Member{0, instance_, address_, false, false});
-  strict_ = is_strict() || how.strictly;
   const Status<> trusted = write_trusted();
   if (!trusted.ok() && !files_.exists(trusted_)) return trusted;
   const Json document{

@@ -27,16 +27,12 @@ class LocalEtcd final : public EtcdProcess {
   Task<void> stop() override;
   Task<bool> running() override;
   bool serves_privately() override;
-  bool is_named() override;
   Task<Status<>> put_aside() override;
   Task<Status<>> restore(Record record, std::string key) override;
 
   // Whether it would begin with other certificates to trust, or with other peers to accept, than it did: etcd reads
   // both at its start alone.
   bool is_outdated();
-  // From its next start on, peers must show a certificate that names them as members.
-  void be_strict() { strict_ = true; }
-  bool is_strict();
   // From now on, a folder that is not a mount point is a missing disk, not lost data.
   void require_disk() { has_own_disk_ = true; }
   // Returns why etcd's recent starts did not last. It is empty two minutes after the last such start.
@@ -61,8 +57,7 @@ class LocalEtcd final : public EtcdProcess {
   std::string address_;
   std::string data_;
   std::string record_;
-  std::string trusted_;  // whom etcd trusts since its start: ca.pem of then
-  bool strict_ = false;
+  std::string trusted_;              // whom etcd trusts since its start: ca.pem of then
   bool has_own_disk_ = false;        // it has been seen at paths_.etcd, or is required
   std::optional<Duration> started_;  // monotonic; set while a start has neither lasted nor ended
   std::string start_failure_;

@@ -110,8 +110,8 @@ bool is_marked(const View& view) {
 Report report_of(const View& view) {
   const bool counts = is_marked(view) || (view.record && view.record->phase == Phase::kMember);
   const std::string restore = view.marker ? view.marker->restore : "";
-  if (!counts) return Report{view.me, view.address, false, {}, 0, view.named, restore};
-  return Report{view.me, view.address, true, view.record->token, view.record->generation, view.named, restore};
+  if (!counts) return Report{view.me, view.address, false, {}, 0, true, restore};
+  return Report{view.me, view.address, true, view.record->token, view.record->generation, true, restore};
 }
 
 namespace {

@@ -147,7 +147,6 @@ struct View {
   std::string disk_fault;  // why the disk does not tell of the next two; empty where it does
   bool has_data = false;
   std::optional<Record> record;
-  bool named = false;             // my certificate names me as a member
   bool running = false;           // my etcd process
   bool serves_privately = false;  // it was started for this node's own eyes
   bool answers = false;           // it answered, with itself as the leader while seeding

@@ -189,7 +189,7 @@ bool NodeCertificate::due(const Authority* authority) const {
     return true;
   const std::vector<std::string>& names = certificate->names.dns;
   const bool is_named = holder_.addresses.empty() || std::find(names.begin(), names.end(), kMemberName) != names.end();
-  if (!is_named) return true;  // an earlier agent made it
+  if (!is_named) return true;  // a release before 0.4.0 has stored it
   if (authority == nullptr) return false;
   if (known_bundle() != authority->bundle()) return true;
   pki::Verification against{{authority->certificates.front()}, {}, now, pki::Purpose::kClient, {}};

@@ -337,7 +337,7 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         self.assertTrue(worker.healthy())
 
     def test_members_of_an_earlier_agent_become_strict_one_after_the_other(self):
-        """Its etcd accepted everybody whom the CA had certified. Each starts again once, while the others are a quorum."""
+        """Its running etcd accepts all whom the CA has certified. Each restarts once, while the rest are a quorum."""
         self.change_etcd_configuration('/"log-level"/s/warn/info/')
         self.launch(3)
         one, *_ = self.nodes.values()
@@ -345,7 +345,6 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
         before = {name: member["ID"] for name, member in nodes.Etcd(one).members().items()}
         accepted = lambda node: json.loads((node.root / "var/lib/terrace/etcd.json").read_text())["peer-transport-security"]  # noqa: E731
         for node in self.nodes.values():
-            node.end()
             file = node.root / "var/lib/terrace/etcd.json"
             configuration = json.loads(file.read_text())
             tls = node.root / "var/lib/terrace/tls"
@@ -354,7 +353,6 @@ sed '{sed_script}' "$file" > "$file.edited" && exec {shutil.which("etcd")} --con
             file.write_text(json.dumps(configuration | {"peer-transport-security": security, "client-transport-security": security}))
             (tls / "ca-bundle.pem").unlink()
             (tls / "etcd-ca.pem").unlink()
-            node.start("etcd", path=self.path)
         until("each accepts members alone",
               lambda: all("allowed-hostname" in accepted(node) for node in self.nodes.values()), 240)
         self.all_vote()

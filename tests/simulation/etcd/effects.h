@@ -33,7 +33,6 @@ class Effects final : public node::EtcdCluster,
   Task<void> stop() override;
   Task<bool> running() override { co_return machine_.running || machine_.kept; }
   bool serves_privately() override { return machine_.privately; }
-  bool is_named() override { return true; }
   Task<Status<>> put_aside() override;
   Task<Status<>> restore(Record record, std::string key) override;
 

@@ -98,7 +98,6 @@ class World final : public EtcdCluster,
   }
   Task<bool> running() override { co_return running_; }
   bool serves_privately() override { return false; }
-  bool is_named() override { return true; }
   Task<Status<>> put_aside() override { co_return Status<>(); }
   Task<Status<>> restore(Record, std::string) override {
     restored = true;

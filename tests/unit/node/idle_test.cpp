@@ -130,7 +130,6 @@ class RunningEtcd final : public EtcdProcess {
   }
   Task<bool> running() override { co_return true; }
   bool serves_privately() override { return false; }
-  bool is_named() override { return true; }
   Task<Status<>> put_aside() override { co_return Status<>(); }
   Task<Status<>> restore(Record, std::string) override { co_return Status<>(); }
 };

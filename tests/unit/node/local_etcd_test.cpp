@@ -118,20 +118,18 @@ TEST_F(LocalEtcdTest, KnowsWhenEtcdHasToStartAgain) {
   first.fresh = true;
   ASSERT_TRUE(loop_.run(etcd_.start(first)).ok());
   EXPECT_FALSE(etcd_.is_outdated());
-  EXPECT_FALSE(etcd_.is_strict());
-  EXPECT_FALSE(configuration()["peer-transport-security"].contains("allowed-hostname"));
   trust("another");
   EXPECT_TRUE(etcd_.is_outdated());
   ASSERT_TRUE(loop_.run(etcd_.start(EtcdStart{})).ok());
   EXPECT_FALSE(etcd_.is_outdated());
-  etcd_.be_strict();
+  nlohmann::json lenient = configuration();  // as a release before 0.4.0 has stored it
+  lenient["peer-transport-security"].erase("allowed-hostname");
+  ASSERT_TRUE(files_.write_atomic(NodePaths(root_).etcd_config, lenient.dump(), 0600).ok());
   EXPECT_TRUE(etcd_.is_outdated());
   ASSERT_TRUE(loop_.run(etcd_.start(EtcdStart{})).ok());
   EXPECT_FALSE(etcd_.is_outdated());
   EXPECT_EQ(configuration()["peer-transport-security"]["allowed-hostname"], nlohmann::json::array({kMemberName}));
   EXPECT_FALSE(configuration()["client-transport-security"].contains("allowed-hostname"));
-  LocalEtcd next(loop_, files_, store_, supervisor_, NodePaths(root_), certificate_.paths(), "i-1", "10.0.0.1");
-  EXPECT_TRUE(next.is_strict()) << "an agent that was started again goes on with it";
 }
 
 TEST_F(LocalEtcdTest, ADiskThatIsAwayIsNotAnEmptyOne) {

@@ -34,6 +34,7 @@ View node_two() {
   view.group = GroupView{
       3, {{"i-1", "10.0.0.1", "InService"}, {"i-2", "10.0.0.2", "InService"}, {"i-3", "10.0.0.3", "InService"}}};
   view.reports = {{"i-1", "10.0.0.1", false, ""}, {"i-2", "10.0.0.2", false, ""}, {"i-3", "10.0.0.3", false, ""}};
+  for (Report& each : view.reports) each.named = true;
   return view;
 }
 
