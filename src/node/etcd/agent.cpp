@@ -469,7 +469,6 @@ Task<void> EtcdAgent::join(uint64_t member) {
 
 Task<void> EtcdAgent::promote(uint64_t member) {
   const std::string endpoint = view_.cluster->endpoint;
-  is_new_voter_ = true;  // also if the response is lost
   const Status<> status = co_await effects_.etcd.promote(endpoint, member);
   check(status);
   if (status.ok()) ++changes_;
@@ -477,8 +476,7 @@ Task<void> EtcdAgent::promote(uint64_t member) {
 
 // A failure stops nothing: a member that stayed in the cluster after its instance has ended could cost the quorum.
 Task<void> EtcdAgent::move_leader(Action action) {
-  const std::optional<LeaderMove> move = leader_move(view_, action, status_.leader, is_new_voter_);
-  if (action.reason == Reason::kSteady) is_new_voter_ = false;
+  const std::optional<LeaderMove> move = leader_move(view_, action, status_.leader);
   if (!move) co_return;
   effects_.log.write(LogLevel::kInfo, "moving etcd's leadership to " + name_of(move->to));
   const Status<> moved = co_await effects_.etcd.move_leader(client_endpoint(move->from.address), move->to.id);

@@ -120,7 +120,6 @@ class EtcdAgent {
   Duration extend_tried_after_{0};
   std::string restore_;  // the request that the marker made last, and since when it does
   Duration restore_since_{0};
-  bool is_new_voter_ = false;  // from its promotion to its first steady step
   bool saved_ = false;
   bool released_ = false;
   std::optional<Duration> backed_up_;  // before a change that has not been made yet

@@ -18,8 +18,7 @@ struct LeaderMove {
 
 // Returns the move to make before `action`, if any. `leader` is the ID of the present one.
 //
-// A leader that is about to be removed hands over to a healthy voter, if possible to one that stays. Earlier agents do
-// not. So a new voter also takes over if there is just one other, which it has usually come to replace.
-std::optional<LeaderMove> leader_move(const View& view, const Action& action, uint64_t leader, bool is_new_voter);
+// A leader that is about to be removed hands over to a healthy voter, if possible to one that stays.
+std::optional<LeaderMove> leader_move(const View& view, const Action& action, uint64_t leader);
 
 }  // namespace terrace::node

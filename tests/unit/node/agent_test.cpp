@@ -312,18 +312,7 @@ TEST_F(EtcdAgentTest, NoReportIsAwaitedWhenAllMembersLeave) {
   EXPECT_EQ(time_to_leave(3600 * kSecond), Duration{0});
 }
 
-TEST_F(EtcdAgentTest, TheSecondVoterTakesTheLeadershipOnce) {
-  world_.cluster.members.resize(2);
-  world_.cluster.members[0].learner = true;
-  world_.leader = 2;
-  for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
-  EXPECT_EQ(world_.leader, 1U);
-  world_.leader = 2;
-  for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
-  EXPECT_EQ(world_.leader, 2U);
-}
-
-TEST_F(EtcdAgentTest, TheThirdVoterLeavesTheLeadershipWhereItIs) {
+TEST_F(EtcdAgentTest, ANewVoterLeavesTheLeadershipWhereItIs) {
   world_.cluster.members[0].learner = true;
   world_.leader = 2;
   for (int step = 0; step < 4; ++step) loop_.run(agent_.step());
