@@ -228,18 +228,6 @@ Task<bool> ClusterLock::release_in_task() {
   co_return false;
 }
 
-Status<> ClusterLock::lock_folder(const std::string& role, const std::string& folder) {
-  if (folder.empty()) return {};
-  auto lock = TRY(on_disk("Cannot lock the stack " + role, cluster_.files.try_lock(folder + "/.terraform.roll.lock")));
-  if (!lock)
-    return fail_with(Error::kConflict,
-                     role == "etcd" ? "Another run is upgrading etcd or replacing its nodes"
-                                    : "Another run is replacing these nodes",
-                     "Nothing was changed. Wait until it is done, or interrupt it.");
-  folder_lock_ = std::move(*lock);
-  return {};
-}
-
 Status<> remove_cluster_lock(const Cluster& cluster, const std::string& id) {
   const Stored<ClusterLease> stored = TRY(cluster.read(kClusterLease));
   if (!stored.value || stored.value->id != id) return {};

@@ -33,9 +33,6 @@ class ClusterLock {
   void release();
   Task<bool> release_in_task();
 
-  // Excludes the rolls of earlier releases in this directory. `folder` is that of the role's stack, or empty.
-  Status<> lock_folder(const std::string& role, const std::string& folder);
-
  private:
   struct Lease;
   Result<bool> try_to_acquire(Stored<ClusterLease>& stored);
@@ -47,7 +44,6 @@ class ClusterLock {
   std::shared_ptr<Lease> lease_;  // the task that renews it may outlive the lock
   bool is_needed_ = false;
   bool relies_on_lease_ = false;  // it was taken, and nobody has been told of its loss
-  std::unique_ptr<FileLock> folder_lock_;
 };
 
 // Removes the lock of another run, if it still has this ID.

@@ -61,7 +61,15 @@ class EtcdUpgrade {
       : cluster_(cluster), reporter_(reporter), effects_(effects), options_(options), lock_(cluster, reporter) {}
 
   Status<> run() {
-    if (!options_.dry_run) TRY(lock_.lock_folder("etcd", options_.folder));
+    // A second run in this directory would take the session lock for its own, and remove it.
+    std::optional<std::unique_ptr<FileLock>> only_run;
+    if (!options_.dry_run && !options_.folder.empty()) {
+      const std::string path = options_.folder + "/.terraform.roll.lock";
+      only_run = TRY(on_disk("Cannot lock the stack etcd", cluster_.files.try_lock(path)));
+      if (!only_run)
+        return fail_with(Error::kConflict, "Another run is upgrading etcd or replacing its nodes",
+                         "Nothing was changed. Wait until it is done, or interrupt it.");
+    }
     TRY(prepare());
     const bool has_work = !is_complete();
     if (has_work) TRY(effects_.require_applied_files(file_image_));

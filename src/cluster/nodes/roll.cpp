@@ -42,9 +42,7 @@ class Roll {
   }
 
   Status<> run() {
-    if (options_.dry_run) return roll();
-    TRY(lock_.lock_folder(role_, options_.folder));
-    TRY(lock_.acquire("roll " + role_));
+    if (!options_.dry_run) TRY(lock_.acquire("roll " + role_));
     return roll();
   }
 

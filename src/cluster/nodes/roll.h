@@ -9,7 +9,6 @@ namespace terrace::cluster {
 
 struct RollOptions {
   std::string role;
-  std::string folder = {};  // of its stack; empty if it has none
   bool dry_run = false;
   Consent consent = {};
   bool is_planned = false;  // approved with a plan, which did not name volumes

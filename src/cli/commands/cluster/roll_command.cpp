@@ -11,11 +11,10 @@ namespace terrace::cli {
 
 namespace {
 
-int run_roll(Context& context, cluster::RollOptions options, bool json) {
+int run_roll(Context& context, const cluster::RollOptions& options, bool json) {
   return run_change(context, json, [&](cluster::Directory& directory) -> Status<> {
     TRY(options.dry_run ? directory.connect() : cluster::may_change(directory));
     if (TRY(directory.groups(options.role)).empty()) return Failure{cluster::no_nodes(directory, options.role)};
-    options.folder = directory.folder_of(options.role);
     const auto effects = cluster::roll_effects_on_aws(directory.cluster(), directory.reporter, options.role);
     return cluster::roll(directory.cluster(), directory.reporter, *effects, options);
   });
