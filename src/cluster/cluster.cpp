@@ -23,12 +23,6 @@ Error request_failed(const std::string& action, const aws::ApiError& error) {
   return {code_for_operator(error), action + " failed", aws::with_advice(error)};
 }
 
-Error explained(std::string summary, const Error& cause) {
-  Error error = action_failed("", cause);
-  if (cause.code != Error::kInterrupted) error.message = std::move(summary);
-  return error;
-}
-
 Status<> on_disk(std::string summary, const Status<FileError>& done) {
   return done.ok() ? Status<>() : fail_with(Error::kOther, std::move(summary), done.error().message);
 }

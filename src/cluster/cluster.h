@@ -16,8 +16,6 @@ namespace terrace::cluster {
 Error advised(aws::ApiError error);
 // Returns "ACTION failed" with AWS's error and the advice.
 Error request_failed(const std::string& action, const aws::ApiError& error);
-// Returns `cause` under another first line.
-Error explained(std::string summary, const Error& cause);
 
 template <typename T>
 Result<T> as_step(const std::string& action, Result<T, aws::ApiError> result) {

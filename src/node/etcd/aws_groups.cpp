@@ -22,7 +22,6 @@ GroupView parse_group_view(const nlohmann::json& group) {
     view.suspended.insert(text_at(each, "ProcessName"));
   for (const nlohmann::json& tag : list_at(group, "Tags")) {
     if (text_at(tag, "Key") == "Automatic") view.is_automatic = text_at(tag, "Value") == "true";
-    if (text_at(tag, "Key") == "LaunchImage") view.launch_image = text_at(tag, "Value");
   }
   for (const nlohmann::json& each : list_at(group, "Instances")) {
     const std::string health = text_at(each, "HealthStatus");

@@ -242,8 +242,8 @@ Task<Result<std::vector<KeyValue>>> EtcdClient::read_range(std::string endpoint,
   if (!answer.ok()) co_return Failure{answer.error()};
   std::vector<KeyValue> found;
   for (const Json& each : list_at(*answer, "kvs")) {
-    found.push_back({bytes_at(each, "key"), bytes_at(each, "value"), number_at(each, "create_revision"),
-                     number_at(each, "mod_revision"), number_at(each, "lease")});
+    found.push_back(
+        {bytes_at(each, "key"), bytes_at(each, "value"), number_at(each, "mod_revision"), number_at(each, "lease")});
   }
   co_return found;
 }

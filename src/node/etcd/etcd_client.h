@@ -15,7 +15,6 @@ namespace terrace::node {
 struct KeyValue {
   std::string key;
   std::string value;
-  uint64_t create_revision = 0;
   uint64_t mod_revision = 0;
   uint64_t lease = 0;
 };

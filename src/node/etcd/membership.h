@@ -62,7 +62,6 @@ struct GroupView {
   int max = 0;
   std::set<std::string> suspended = {};  // processes, such as "Launch"
   bool is_automatic = false;             // the swarm's leader sets its size
-  std::string launch_image = {};
   const Instance* find(const std::string& id) const;
 };
 

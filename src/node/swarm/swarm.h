@@ -78,7 +78,6 @@ struct SwarmPolicy {
   Duration max_poll_gap = std::chrono::seconds(60);  // a longer gap between polls restarts all timers
   Duration drain_timeout = std::chrono::minutes(4);
   Duration handover_timeout = std::chrono::minutes(2);  // half of it for a spot interruption
-  Duration spot_timeout = std::chrono::seconds(90);
   Duration reboot_timeout = std::chrono::minutes(2);
   // Docker replaces the tasks of a node that has been silent for three periods. An outage may begin just before a
   // heartbeat is due, and the node needs up to 15 seconds to reconnect. So an outage of 45 seconds restarts nothing.
