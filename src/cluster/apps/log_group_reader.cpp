@@ -9,6 +9,7 @@
 
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
+#include "records/pending.h"
 
 namespace terrace::cluster {
 
@@ -21,10 +22,6 @@ constexpr int64_t kSpanGrowth = 8;
 constexpr size_t kSpanEvents = 1000;  // a span with more events is halved, unless they are all needed
 constexpr size_t kPageEvents = 10000;
 constexpr size_t kAllEvents = std::numeric_limits<size_t>::max();
-
-int64_t in_milliseconds(Duration time) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
-}
 
 // Returns the time as Docker writes it.
 std::string log_time(int64_t milliseconds) {
@@ -45,10 +42,10 @@ LogGroupReader::LogGroupReader(Filter filter, LogRequest request, Services servi
     : filter_(std::move(filter)),
       request_(std::move(request)),
       services_(std::move(services)),
-      since_(in_milliseconds(aws::parse_timestamp(request_.since).value_or(Duration{0}))) {}
+      since_(whole_milliseconds(aws::parse_timestamp(request_.since).value_or(Duration{0}))) {}
 
 Result<std::vector<LogLine>, aws::ApiError> LogGroupReader::next(Duration now, bool is_last) {
-  const int64_t time = in_milliseconds(now);
+  const int64_t time = whole_milliseconds(now);
   Events events = polled_ == 0 ? read_tail(time) : read_new(time, is_last);
   if (!events.ok()) return Failure{events.error()};
   polled_ = time;

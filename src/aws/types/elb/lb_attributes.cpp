@@ -3,6 +3,7 @@
 
 #include "aws/provider/unset.h"
 #include "aws/types/elb/lb.h"
+#include "aws/types/settings.h"
 #include "base/json_fields.h"
 
 namespace terrace::aws::types {
@@ -21,12 +22,6 @@ constexpr TagCalls kTags{"elbv2", "AddTags", "RemoveTags", "Tags", "TagKeys"};
 
 const Row& row_of(const Context& context, const char* attribute) {
   return *std::find_if(context.rows.begin(), context.rows.end(), [&](const Row& row) { return row.name == attribute; });
-}
-
-std::string text_of(const Json& value) {
-  if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
-  if (value.is_string()) return value.get<std::string>();
-  return value.is_null() ? "" : json_text(value);
 }
 
 // The key that an error says is not known or not possible here; empty where it says something else.
@@ -50,7 +45,7 @@ Json keyed_values(const Json& list) {
 
 Json keyed_value(const char* key, const Json& value) {
   Json one = one_member("Key", key);
-  one["Value"] = text_of(value);
+  one["Value"] = setting_text(value);
   return one;
 }
 

@@ -90,12 +90,6 @@ constexpr const char* kLoggingTable = R"(
   }
 )";
 
-Json single(Json object) {
-  Json list = Json::array();
-  list.push_back(std::move(object));
-  return list;
-}
-
 // --- ownership
 
 Task<bool> put_ownership(Context& c) {
@@ -103,7 +97,7 @@ Task<bool> put_ownership(Context& c) {
   Json rule = Json::object();
   rule["ObjectOwnership"] = c.planned["rule"][0]["object_ownership"];
   params["OwnershipControls"] = Json::object();
-  params["OwnershipControls"]["Rules"] = single(std::move(rule));
+  params["OwnershipControls"]["Rules"] = one_block(std::move(rule));
   bool ok = co_await put_setting(c, "PutBucketOwnershipControls", std::move(params));
   co_return ok;
 }
@@ -266,13 +260,13 @@ Json filter_block(const Json& filter) {
     one["object_size_less_than"] = both.contains("ObjectSizeLessThan") ? both["ObjectSizeLessThan"] : Json(0);
     Json tags = tag_map(both.value("Tags", Json::array()));
     one["tags"] = tags.empty() ? Json(nullptr) : std::move(tags);
-    block["and"] = single(std::move(one));
+    block["and"] = one_block(std::move(one));
   }
   if (filter.contains("Tag")) {
     Json one = Json::object();
     one["key"] = filter["Tag"]["Key"];
     one["value"] = filter["Tag"]["Value"];
-    block["tag"] = single(std::move(one));
+    block["tag"] = one_block(std::move(one));
   }
   return block;
 }
@@ -285,12 +279,12 @@ Json rule_block(const Json& rule, const Json& before) {
   block["filter"] = Json::array();
   bool wanted = !before.is_object() || !before["filter"].empty();
   if (rule.contains("Filter") && rule["Filter"].is_object() && wanted)
-    block["filter"] = single(filter_block(rule["Filter"]));
+    block["filter"] = one_block(filter_block(rule["Filter"]));
   block["abort_incomplete_multipart_upload"] = Json::array();
   if (const Json abort = rule.value("AbortIncompleteMultipartUpload", Json()); abort.is_object()) {
     Json one = Json::object();
     one["days_after_initiation"] = member(abort, "DaysAfterInitiation");
-    block["abort_incomplete_multipart_upload"] = single(std::move(one));
+    block["abort_incomplete_multipart_upload"] = one_block(std::move(one));
   }
   block["expiration"] = Json::array();
   if (const Json expiration = rule.value("Expiration", Json()); expiration.is_object()) {
@@ -298,14 +292,14 @@ Json rule_block(const Json& rule, const Json& before) {
     one["date"] = member(expiration, "Date");
     one["days"] = expiration.contains("Days") ? expiration["Days"] : Json(0);
     one["expired_object_delete_marker"] = flag_at(expiration, "ExpiredObjectDeleteMarker");
-    block["expiration"] = single(std::move(one));
+    block["expiration"] = one_block(std::move(one));
   }
   block["noncurrent_version_expiration"] = Json::array();
   if (const Json expiration = rule.value("NoncurrentVersionExpiration", Json()); expiration.is_object()) {
     Json one = Json::object();
     one["noncurrent_days"] = member(expiration, "NoncurrentDays");
     one["newer_noncurrent_versions"] = member(expiration, "NewerNoncurrentVersions");
-    block["noncurrent_version_expiration"] = single(std::move(one));
+    block["noncurrent_version_expiration"] = one_block(std::move(one));
   }
   block["transition"] = Json::array();
   for (const Json& transition : rule.value("Transitions", Json::array())) {
@@ -413,7 +407,7 @@ Task<bool> read_logging(Context& c) {
     who["uri"] = member(grantee, "URI");
     who["display_name"] = text_at(grantee, "DisplayName");
     Json one = Json::object();
-    one["grantee"] = single(std::move(who));
+    one["grantee"] = one_block(std::move(who));
     one["permission"] = grant["Permission"];
     grants.push_back(std::move(one));
   }
@@ -426,11 +420,11 @@ Task<bool> read_logging(Context& c) {
     if (key.contains("PartitionedPrefix")) {
       Json partitioned = Json::object();
       partitioned["partition_date_source"] = member(key["PartitionedPrefix"], "PartitionDateSource");
-      one["partitioned_prefix"] = single(std::move(partitioned));
+      one["partitioned_prefix"] = one_block(std::move(partitioned));
     } else {
-      one["simple_prefix"] = single(Json::object());
+      one["simple_prefix"] = one_block(Json::object());
     }
-    formats = single(std::move(one));
+    formats = one_block(std::move(one));
   }
   c.state["target_object_key_format"] = std::move(formats);
   co_return true;
