@@ -18,7 +18,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// Versions of older commands may have "SOURCE:TARGET:OPTIONS".
+// Versions from before 0.4.0 may have "SOURCE:TARGET:OPTIONS".
 AppMount read_mount(const Json& entry) {
   if (entry.is_string()) {
     const std::vector<std::string> parts = split(entry.get<std::string>(), ':');

@@ -26,7 +26,7 @@ struct Composition {
   nlohmann::json document;                          // for Docker; render() adds the names of configs and secrets
   std::map<std::string, std::string> configs = {};  // contents by key, without external configs
   std::map<std::string, AppSecret> secrets = {};    // by key
-  nlohmann::json order = {};                        // the value of compose::kOrderKey, which older agents ignore
+  nlohmann::json order = {};                        // the value of compose::kOrderKey
   nlohmann::json exposed = {};                      // and that of compose::kExposeKey
 };
 
@@ -61,7 +61,7 @@ struct AppService {
   std::vector<AppMount> mounts = {};
   std::set<std::string> config_targets = {};
   std::set<std::string> networks = {};                 // keys
-  std::map<std::string, Condition> dependencies = {};  // older commands stored none without a service_healthy
+  std::map<std::string, Condition> dependencies = {};  // before 0.4.0, only stored with a service_healthy
   std::vector<std::string> constraints = {};
   uint64_t max_per_node = 0;  // 0 is no limit
   Resources reserved = {};
@@ -85,7 +85,7 @@ struct AppVolume {
   bool is_shared = false;
 };
 
-// These read the whole document, and accept the forms that older commands have stored.
+// These read the whole document, and accept the forms that commands before 0.4.0 have stored.
 AppServices read_services(const Composition& composition);
 std::map<std::string, AppVolume> read_volumes(const std::string& app, const Composition& composition);  // by key
 

@@ -10,7 +10,7 @@ inline constexpr const char* kRebalanceLabel = "terrace.rebalance";
 inline constexpr const char* kColocateLabel = "terrace.colocate";  // all replicas share one node and one copy
 inline constexpr const char* kBackupLabel = "terrace.backup";  // for the whole application: a cron line, or kNoBackups
 inline constexpr const char* kNoBackups = "off";
-// Older commands wrote its only value, "disable", for `security_opt: [label=disable]`.
+// Commands before 0.4.0 wrote its only value, "disable", for `security_opt: [label=disable]`.
 inline constexpr const char* kSelinuxLabel = "terrace.selinux";
 
 // Of a volume that is a folder on the cluster's file system.

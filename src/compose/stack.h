@@ -53,7 +53,7 @@ std::string escape_templates(std::string text);
 // Returns whether the nodes' own programs use a port.
 bool is_node_port(int port, std::string_view protocol);
 
-// The label that carries a service's dns_opt, separated by spaces. Older agents would fail at the key itself.
+// The label that carries a service's dns_opt, separated by spaces. Agents before 0.4.0 failed at the key.
 inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
 std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes);

@@ -28,7 +28,7 @@ using PinnedImages = std::map<std::string, std::string>;
 // The architectures that each service's image is built for, as its registry names them. An unknown image has no entry.
 using ImageArchitectures = std::map<std::string, std::set<std::string>>;
 
-// One version of an application. What it deploys never changes, but older programs left out the members from `secrets`.
+// One version of an application. What it deploys never changes. Before 0.4.0, it may lack the members from `secrets`.
 struct AppVersion {
   std::map<std::string, std::string> files;  // by path
   std::string who;
@@ -38,7 +38,7 @@ struct AppVersion {
   std::optional<PinnedImages> images = {};  // nullopt until the swarm leader has looked them up
   std::optional<ImageArchitectures> architectures = {};     // the same
   std::map<std::string, std::string> registry_errors = {};  // of the last look-up, by service
-  std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if older programs stored it
+  std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if stored before 0.4.0
   // The swarm leader sets these two with the images. See app/versions/defaults.h.
   std::set<std::string> defaults = {};  // the services that get the defaults
   std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
@@ -95,10 +95,10 @@ struct DesiredApp {
   std::string who = {};
   std::string time = {};
   std::string repository = {};  // the repository's version, if the application comes from there
-  bool looks_up = false;   // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
-  bool migrates = false;   // a deploy: the version's migrations run first
-  bool unlists = false;    // a deploy: an operator confirms that the cluster no longer lists any application
-  std::string job = {};    // the step of a restore that has last written this; later requests keep it
+  bool looks_up = false;  // a deploy: the swarm leader first replaces `version` by one with the tags' current digests
+  bool migrates = false;  // a deploy: the version's migrations run first
+  bool unlists = false;   // a deploy: an operator confirms that the cluster no longer lists any application
+  std::string job = {};   // the step of a restore that has last written this; later requests keep it
   Restarts restarts = {};
   std::optional<Change> change = {};  // it is outdated unless its id is `request`
   std::optional<Maintenance> maintenance = {};
@@ -107,7 +107,7 @@ struct DesiredApp {
   int64_t sent = 0;                           // the time of `change`, in milliseconds
   std::optional<JoinedDeploy> joined = {};    // the last one
   std::set<std::string> remarks = {};         // the hashes of those that the last deploy had about its files
-  SecretVersions secrets = {};  // the swarm leader first replaces `version` by one that holds these
+  SecretVersions secrets = {};                // the swarm leader first replaces `version` by one that holds these
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool needs_look_up() const { return looks_up || !secrets.empty(); }
@@ -175,7 +175,7 @@ struct AppRecord {
   std::optional<Waits> waits = {};
   std::set<std::string> changed = {};  // the services that have changed since the last success
   std::vector<DoneService> done = {};  // in the last good target, or since
-  std::string failed_run = {};  // the ID of the migration's run that `why` is about
+  std::string failed_run = {};         // the ID of the migration's run that `why` is about
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;

@@ -52,7 +52,7 @@ struct DataRequest {
   Scales scales = {};
   Origin origin = {};
   std::string target = {};  // a move: its only choice
-  // These two are what the operator's question has listed. Older commands leave them to the swarm leader.
+  // These two are what the operator's question has listed. Jobs stored before 0.4.0 may lack them.
   std::set<std::string> instances = {};                  // a deletion: whose copies
   std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
   RestoreScope scope = {};                               // `source` and `copies` have nothing else
@@ -178,7 +178,7 @@ struct BackupState {
 struct DataBook {
   std::vector<DataJob> jobs;  // the oldest first
   std::map<std::string, BackupState> apps;
-  NodeVolumes obsolete;                // only from older agents, until the ledger has them
+  NodeVolumes obsolete;                // only from version 0.2, until the ledger has them
   std::set<std::string> waiting = {};  // the IDs of the requests that a leader has accepted, and not begun
   bool operator==(const DataBook&) const = default;
 };

@@ -13,7 +13,7 @@
 
 namespace terrace::inline records {
 
-// kErase deletes single copies of a volume. As kDelete, an older agent would delete all.
+// kErase deletes single copies of a volume. Before 0.4.0, a kDelete could only delete all.
 enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kErase, kOther };
 enum class DataJobState : uint8_t { kActive, kSucceeded, kFailed };
 
@@ -30,7 +30,7 @@ struct VolumeReport {
   bool is_used = false;       // by a service that is to run
   std::optional<uint64_t> bytes = {};
   int64_t backed_up = 0;  // seconds since 1970; 0 if no backup has it
-  // These four are as in VolumeCopy. Older agents report no `id`.
+  // These four are as in VolumeCopy. Reports from before 0.4.0 may lack `id`.
   CopyState state = CopyState::kUnused;
   std::string id = {};
   uint64_t number = 1;
@@ -66,7 +66,7 @@ struct DataJobReport {
   std::string untried = {};                // a check: why it has tried no restore
   std::string cancelled_by = {};
   std::string first_backup = {};  // a repeated restore: the backup that the first one has taken
-  int64_t ended = 0;              // 0 while it is active, and in the reports of older agents
+  int64_t ended = 0;              // 0 while it is active, and in reports from before 0.4.0
 };
 
 // What is known of an application's restores.

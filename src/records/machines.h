@@ -19,7 +19,7 @@ struct Machine {
   bool restarted = false;     // its agent started again a moment ago, before its earlier registration had expired
   int64_t clock_ahead_s = 0;  // of AWS's clock, rounded to minutes; negative where it is behind
   NodeCondition condition = {};
-  int64_t booted = 0;  // when its agent first ran after the last boot; 0 with older agents
+  int64_t booted = 0;  // when its agent first ran after the last boot; 0 if stored before 0.4.0
   NodeVersions versions = {};
   bool operator==(const Machine&) const = default;
 };

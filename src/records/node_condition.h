@@ -37,7 +37,7 @@ struct NodeProblem {
 };
 
 struct NodeCondition {
-  std::string configuration;          // the applied version; empty if unknown, as with earlier agents
+  std::string configuration;          // the applied version; empty if unknown
   std::vector<NodeProblem> problems;  // worst first
   int64_t disk_percent = 0;           // of the fullest disk, rounded up to 5 so that it rarely changes; 0 if unknown
 

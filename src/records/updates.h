@@ -11,7 +11,7 @@
 
 namespace terrace::inline records {
 
-// Each member is empty if the node can't tell, or has an older agent.
+// Each member is empty if the node can't tell.
 struct NodeVersions {
   std::string os = {};       // "flatcar" or "fedora-coreos"
   std::string release = {};  // that it has booted

@@ -46,7 +46,7 @@ struct NodeUsage {
   std::string instance;
   std::string role;
   bool is_up = false;
-  std::optional<NodeLoad> load = {};  // nullopt if it is down, or has an older agent
+  std::optional<NodeLoad> load = {};  // nullopt if it is down, or has not reported
   bool operator==(const NodeUsage&) const = default;
 };
 

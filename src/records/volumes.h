@@ -80,7 +80,7 @@ struct VolumeHome {
 struct VolumeLedger {
   std::vector<VolumeCopy> copies = {};
   std::map<std::string, int64_t> deleted = {};  // when an operator gave up each of these volumes
-  std::vector<VolumeHome> homes = {};           // follow from the copies, unless an older agent has written last
+  std::vector<VolumeHome> homes = {};           // follow from the copies, unless version 0.2 has stored them
   bool operator==(const VolumeLedger&) const = default;
 
   // Returns the volumes that would be lost with each instance, whichever version has stored the ledger.

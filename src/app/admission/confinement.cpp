@@ -107,7 +107,7 @@ std::string forbidden_port(const Json& port) {
   return {};
 }
 
-// Docker drops these fields of a service. The versions of older commands may have them.
+// Docker drops these fields of a service. The versions from before 0.4.0 may have them.
 Json without_extensions(const Json& service) {
   Json kept = service;
   for (const auto& [name, value] : service.items()) {

@@ -18,7 +18,7 @@ using VolumeNames = std::map<std::string, std::string>;  // in the restored appl
 VolumeNames names_in_copy(const std::string& from, const Composition& source, const std::string& to,
                           const Composition& target);
 
-// Guesses a volume's name in another application from its prefix, for the requests of older commands.
+// Guesses a volume's name in another application from its prefix, for jobs stored before 0.4.0.
 std::string renamed_volume(const std::string& volume, const std::string& from, const std::string& to);
 
 struct RestoreTarget {

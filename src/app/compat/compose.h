@@ -1,6 +1,6 @@
 // Reads a stored version of an application for the swarm leader. A version keeps its meaning, so these rules never
 // change: they are those of every released agent. Most versions hold a finished stack (app/versions/package.h),
-// which passes them unchanged. Those of older commands hold the user's files, which those commands have checked.
+// which passes them unchanged. Some from before 0.4.0 hold the user's files, which the command has checked.
 #pragma once
 
 #include <string>

@@ -11,7 +11,7 @@
 namespace terrace::inline app {
 
 struct Login {
-  std::string id;           // changes with each `terrace apps login`; empty if an older command stored it
+  std::string id;           // changes with each `terrace apps login`; empty if a command before 0.4.0 stored it
   std::string credentials;  // "USER:PASSWORD"
 };
 using Logins = std::map<std::string, Login>;  // by registry

@@ -14,7 +14,7 @@ namespace {
 using Json = nlohmann::json;
 using SettingsByName = std::map<std::string, Json>;
 
-// Versions of older commands may have a list of NAME=VALUE.
+// Versions from before 0.4.0 may have a list of NAME=VALUE.
 std::set<std::string> label_set(const Json& definition) {
   std::set<std::string> labels;
   for (const Json& each : list_at(definition, "labels")) {
@@ -29,7 +29,7 @@ std::set<std::string> label_set(const Json& definition) {
 Json driver_settings(const Json& definition, const char* default_driver) {
   const std::string driver = text_at(definition, "driver");
   Json options = object_at(definition, "driver_opts");
-  options.erase("encrypted");  // only older commands let it through
+  options.erase("encrypted");  // only commands before 0.4.0 let it through
   return {{"driver", driver.empty() ? default_driver : driver}, {"driver_opts", std::move(options)}};
 }
 

@@ -11,7 +11,7 @@ namespace terrace::inline app {
 // Returns the migrations of a version. None comes before one that it depends on.
 std::vector<std::string> migrations_of(const Composition& composition);
 
-// Returns the services with their dependencies. An older command may have stored only the labels of the migrations.
+// Returns the services with their dependencies. A version from before 0.4.0 may have only the migrations' labels.
 // Those then run one after the other, and all services that they don't need wait for them.
 AppServices with_dependencies(const Composition& composition);
 

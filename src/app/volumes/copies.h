@@ -41,11 +41,11 @@ std::optional<Place> first_place(const VolumeUser& user, const VolumeLedger& led
 bool has_first_copies(const VolumeUser& user, const VolumeLedger& ledger, const std::vector<Place>& places);
 
 std::set<std::string> services_of(const VolumeCopy& copy);
-// Returns whether no copy of a volume has all of its services. Only older agents have placed services so.
+// Returns whether no copy of a volume has all of its services. Only agents before 0.4.0 placed them so.
 bool is_split(const std::vector<std::set<std::string>>& services_by_copy);
 bool is_split(const VolumeLedger& ledger, const std::string& app, const std::string& name);
 
-// Returns an ID for a copy. Without `born`, it is the one that a copy or a backup of an older agent gets.
+// Returns an ID for a copy. Without `born`, it is the one that a copy or a backup from before 0.4.0 gets.
 std::string copy_id(const std::string& name, const std::string& instance, int64_t born = 0);
 
 using AppBackups = std::map<std::string, std::vector<AppBackup>>;  // by application, the oldest first

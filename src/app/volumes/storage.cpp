@@ -111,7 +111,7 @@ void add_database_uses(const StorageUse& user, const Composition& composition,
   const Json& service = object_at(object_at(composition.document, "services"), user.service.c_str());
   for (const auto& [variable, value] : object_at(service, "environment").items())
     add(value.is_string() ? value.get<std::string>() : "", "the variable " + variable, "");
-  for (const Json& entry : list_at(service, "environment")) {  // of older commands
+  for (const Json& entry : list_at(service, "environment")) {  // from before 0.4.0
     const std::string pair = entry.is_string() ? entry.get<std::string>() : "";
     add(pair.substr(pair.find('=') + 1), "the variable " + pair.substr(0, pair.find('=')), "");
   }

@@ -371,7 +371,7 @@ Result<std::vector<Apps::Version>> Apps::versions(const std::string& app, bool n
     versions.push_back(std::move(version));
     deployed[versions.back().name] = stored ? stored->version.time : "";
   }
-  // An older agent does not record its successes.
+  // Agents before 0.4.0 may have recorded no success.
   if (std::ranges::none_of(versions, [](const Version& each) { return each.has_run == true; })) {
     for (Version& each : versions) each.has_run.reset();
   }

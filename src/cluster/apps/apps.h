@@ -103,7 +103,7 @@ class Apps {
   struct Version {
     std::string name;
     std::string time;                  // RFC 3339
-    std::optional<bool> has_run = {};  // nullopt if an older agent has deployed it
+    std::optional<bool> has_run = {};  // nullopt if an agent before 0.4.0 has deployed it
   };
   // Returns the stored versions, the last deployed one first.
   // A reader may list the versions, but not read them. With `names_suffice`, it then does not learn which have run.

@@ -162,7 +162,7 @@ Status<> remove_login(Apps& apps, const std::string& host) {
   const std::string registry = app::registry_key(host);
   return change_logins(apps, [&](Json& auths) -> Status<> {
     TRY(remove_long_login(apps, auths, registry));
-    // Older commands kept a path after the host.
+    // Commands before 0.4.0 kept a path after the host.
     if (auths.is_object() && auths.erase(registry) + auths.erase(host) > 0) return {};
     // A password may precede an @.
     return refuse("There is no password for " + host.substr(host.rfind('@') + 1), "Nothing was changed.");

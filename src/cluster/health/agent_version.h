@@ -8,7 +8,7 @@
 
 namespace terrace::cluster {
 
-// Fails if the report is recent, and of an older agent. An earlier report does not tell which agents run now.
+// Fails if the report is recent, and of an agent before 0.4.0. An earlier report does not tell which agents run now.
 Status<> require_supported_agents(const Cluster& cluster, const AppsReport& report);
 
 // The same for plans that upload an agent, which would run next to the present ones. Only warns if the report can't

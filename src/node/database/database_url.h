@@ -10,7 +10,7 @@
 
 namespace terrace::node {
 
-// `address` has the host and the port. The form that is not verified is that of older agents, which programs may parse.
+// `address` has the host and the port. The form that is not verified is that from before 0.4.0. Programs may parse it.
 std::string database_url(const std::string& app, const std::string& login, const std::string& password,
                          const std::string& address, bool is_verified);
 std::string url_fingerprint(const std::string& url);

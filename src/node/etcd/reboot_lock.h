@@ -39,7 +39,7 @@ struct RebootHolder {
   std::string failure = {};  // why the node does not work since its reboot
   bool operator==(const RebootHolder&) const = default;
 };
-// The instance of the entry by which etcd's leader stops all reboots. Older agents take it for a node that reboots.
+// The instance of the entry by which etcd's leader stops all reboots.
 inline constexpr const char* kHoldEntry = "hold";
 // How long a node may take to work again after its reboot.
 inline constexpr Duration kRebootTrialTimeout = std::chrono::minutes(5);

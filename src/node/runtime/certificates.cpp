@@ -201,7 +201,7 @@ Task<void> NodeCertificate::rest(Loop& loop) const {
   for (int looks = 0; looks < 60 && valid(); ++looks) co_await loop.sleep(kLook);
 }
 
-// Empty where there is none yet. An earlier agent trusted all of it, and had one file.
+// Empty where there is none yet. An agent before 0.4.0 trusted all of it, and had one file.
 std::string NodeCertificate::known_bundle() const {
   Result<std::string, FileError> text = files_.read(bundle_);
   if (!text.ok()) text = files_.read(paths_.ca);

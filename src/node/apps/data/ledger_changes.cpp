@@ -47,7 +47,7 @@ void switch_restored(VolumeLedger& ledger, const DataJob& job, int64_t now) {
   const std::string& app = job.request.app;
   for (DataStep step : job.steps) {
     if (step.kind != DataStep::kSwitch) continue;
-    // The steps of an older agent name no copies.
+    // Steps stored before 0.4.0 may name no copies.
     for (const std::string& volume : step.copies.empty() ? step.volumes : std::set<std::string>()) {
       RestoredCopy& copy = step.copies.emplace_back(RestoredCopy{volume, "", volume, copy_id(volume, step.place.name)});
       for (const VolumeCopy* each : copies_of(ledger, app, volume)) copy.id = each->is_lost() ? each->id : copy.id;
@@ -62,7 +62,7 @@ void release(VolumeLedger& ledger, const DataJob& job, int64_t now) {
   const DataRequest& request = job.request;
   for (VolumeCopy& copy : ledger.copies) {
     bool is_meant = copy.place == step.place && step.volumes.contains(copy.name);
-    // The step of an older agent stands for all copies, or without volumes for the lost ones.
+    // A step stored before 0.4.0 stands for all copies, or without volumes for the lost ones.
     if (step.place == Place())
       is_meant =
           copy.belongs_to(request.app) && copy.name == request.volume && (!step.volumes.empty() || copy.is_lost());

@@ -87,7 +87,7 @@ void spare_services(const AdditionFacts& facts, ServiceAdditions& all) {
     ServiceAddition& addition = all.at(service.name);
     const std::string fingerprint = label_text(service.labels, kFingerprintLabel);
     if (view->phase == ServicePhase::kDone && service.is_replicated()) {
-      const auto& recorded = facts.record.fingerprints;  // an older leader has set no label
+      const auto& recorded = facts.record.fingerprints;  // a leader before 0.4.0 has set no label
       addition.spared =
           fingerprint.empty() && recorded.contains(service.name) ? recorded.at(service.name) : fingerprint;
       continue;

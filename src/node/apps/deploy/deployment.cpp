@@ -236,7 +236,7 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!loaded.ok()) co_return Failure{loaded.error()};
   const Composition& composition = loaded->composition;
   AppVersion& version = loaded->stored.version;
-  if (!version.architectures) {  // an older program has stored it
+  if (!version.architectures) {  // it was stored before 0.4.0
     version = co_await look_up_images(parts_.docker, version, composition, loaded->logins, parts_.log);
     const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};

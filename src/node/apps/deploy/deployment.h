@@ -46,7 +46,7 @@ class AppDeployment {
 
   // Gives the desired version its new secrets, looks up its tags, and chooses its defaults. Returns the result's name.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
-  // Adds the digests that Docker runs, and their architectures, to a version that an older agent has deployed.
+  // Adds the digests that Docker runs, and their architectures, to a version that was deployed before 0.4.0.
   Task<Status<>> keep_running_images(std::string app, std::string version);
   // Deploys those services of the record's target that wait for no other. Returns the record, updated with the
   // rendering. The services of other versions stay, unless a new service needs their port or volume. With `is_stopped`,

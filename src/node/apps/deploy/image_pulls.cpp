@@ -104,7 +104,7 @@ DeploymentError before_any_change(std::string why) {
 }  // namespace
 
 bool may_pull_first(const DesiredApp& desired, const AppRecord& record, const AppVersion& version) {
-  // An older command does not say what it asks for.
+  // A request stored before 0.4.0 may not say what it asks for.
   const bool is_rollback = desired.change && desired.change->id == record.request ? desired.change->action == "rollback"
                                                                                   : version.has_run.value_or(false);
   const bool is_of_restore = desired.job == record.request;

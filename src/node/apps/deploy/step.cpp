@@ -290,7 +290,7 @@ AppStep watch(const AppView& view) {
     rest.erase(rest.begin());
     return go_on(view, std::move(rest));
   }
-  // An older leader has submitted this part.
+  // A leader before 0.4.0 has submitted this part.
   if (record.is_partial()) return deploy(record, record.target, record.phase, view.now);
   return watch_ports_and_alarms(view);
 }

@@ -26,7 +26,7 @@ Task<AppVersion> look_up_images(DockerEngine& docker, AppVersion version, Compos
 void keep_running_digests(AppVersion& next, const Composition& composition,
                           const std::map<std::string, const ReadVersion*>& running);
 
-// Returns the digests that Docker's services of a version have. Older agents left it to Docker to look them up.
+// Returns the digests that Docker's services of a version have. Before 0.4.0, Docker looked them up.
 PinnedImages images_in_use(const std::vector<Service>& services, const std::string& app, const std::string& version);
 
 }  // namespace terrace::node

@@ -110,7 +110,7 @@ std::vector<std::string> due_migrations(const std::string& app, const AppRecord&
   for (const std::string& name : record.migrations) {
     if (record.waits && record.waits->contains(name)) continue;
     due.push_back(name);
-    // An older leader has planned no waits, and runs one after the other.
+    // A record from before 0.4.0 has no waits: its migrations run one after the other.
     const Run* run = migration_run(runs, app, name, record.target.version, record.request);
     if (!record.waits && (run == nullptr || run->state != RunState::kSucceeded)) break;
   }

@@ -20,7 +20,7 @@ int lock_of(const Service& service);
 // Returns whether a port of a service is its lock.
 bool is_lock(const Service& service, const ServicePort& port);
 
-// Returns whether an older agent has deployed the service, which has data, without deciding on a lock.
+// Returns whether an agent before 0.4.0 has deployed the service, which has data, without deciding on a lock.
 bool lacks_lock(const Service& service);
 
 // Rewrites the scheduler's complaint about the lock's port, if `error` of the service has it.

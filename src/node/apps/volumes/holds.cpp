@@ -51,7 +51,7 @@ std::set<std::string> allowed_instances(const DockerView& docker, const Service&
   return instances;
 }
 
-// Older agents hold replicas by excluding all other nodes. That is enough until a node joins or fails.
+// Agents before 0.4.0 held replicas by excluding all other nodes. That is enough until a node joins or fails.
 bool is_held_by_exclusion(const DockerView& docker, const Service& service, const std::vector<Place>& places) {
   std::set<std::string> instances;
   for (const Place& place : places) instances.insert(reach_of(place, docker).instance);

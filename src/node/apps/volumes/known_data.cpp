@@ -66,7 +66,7 @@ std::string predecessor_at(const VolumeView& view, const PlacementRequest& reque
     return fmt::format("{} on {}{}", copy.name, copy.place.name,
                        can_keep ? fmt::format(" (to keep that, mount a volume with name: {})", copy.name) : "");
   }
-  // Versions of older commands have volumes without names, and images have their own.
+  // Versions from before 0.4.0 have volumes without names, and images have their own.
   for (const Service* service : view.services_of(user.app)) {
     if (service->name != user.name) continue;
     const auto is_nameless = [&](const Mount& each) {

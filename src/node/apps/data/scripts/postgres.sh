@@ -371,7 +371,7 @@ check_room() {
 # The checks of a restore, an import and a trial. The application still runs.
 check() {
   refuse_dependents
-  # An older leader fetches a backup's dump later.
+  # A job stored before 0.4.0 may fetch a backup's dump later.
   [ -n "$script" ] || [ -e "$archive" ] || return 0
   check_whole
   choose_entries
