@@ -9,10 +9,8 @@
 #include "app/node_services.h"
 #include "app/public_hosts.h"
 #include "app/versions/changes.h"
-#include "app/volumes/users.h"
 #include "base/json_fields.h"
 #include "base/try.h"
-#include "compose/labels.h"
 #include "compose/stack.h"
 
 namespace terrace::inline app {

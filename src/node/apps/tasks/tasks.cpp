@@ -19,7 +19,6 @@
 #include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/slots.h"
 #include "node/apps/tasks/start_watch.h"
-#include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/volume_lock.h"
 
 namespace terrace::node {
