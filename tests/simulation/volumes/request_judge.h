@@ -27,7 +27,8 @@ class RequestJudge {
   // The change is part of the state that the swarm leader rolls out.
   void apply(const std::string& id) {
     Sent& change = find(id);
-    if (change.fate == kCancelled || change.fate == kRefused) scenario_.violated("the dropped change " + id + " takes effect");
+    if (change.fate == kCancelled || change.fate == kRefused)
+      scenario_.violated("the dropped change " + id + " takes effect");
     const bool is_new = std::exchange(change.fate, kApplied) == kWaiting;
     if (is_new && must_stay_stopped(change.app) && restores_.at(change.app).id == change.ends_restore)
       restores_.erase(change.app);

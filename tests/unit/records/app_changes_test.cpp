@@ -85,7 +85,8 @@ TEST(AppChanges, AScaleJoinsOnlyWhatHasNotEndedAndRepeatsNothingThatWasRolledBac
   EXPECT_THAT(changes.expected().joined.value().earlier, ElementsAre("2", "3"));
   accept_changes(changes, 1);
   note_outcome(changes, {"2", {"version first", {}}, AppPhase::kRolledBack});
-  EXPECT_EQ(std::pair(changes.expected().version, changes.expected().migrates), std::pair(std::string("version first"), false));
+  EXPECT_EQ(std::pair(changes.expected().version, changes.expected().migrates),
+            std::pair(std::string("version first"), false));
 }
 
 TEST(AppChanges, AScaleDoesNotCreateAnApplication) {

@@ -57,7 +57,8 @@ std::vector<RepositoryChange> changes_of(const RepositoryView& view, const AllCh
   if (!view.exists) return changes;
   const auto add = [&](const std::string& app, const std::string& id, AppChange change, const AppFiles& files) {
     change.change = {id, change.removes ? "remove" : "deploy", "", 0, {"repository"}};
-    if (!all.contains(app) || all.at(app).find_dropped(id) == nullptr) changes.push_back({app, std::move(change), files});
+    if (!all.contains(app) || all.at(app).find_dropped(id) == nullptr)
+      changes.push_back({app, std::move(change), files});
   };
   for (const auto& [name, files] : view.applications) {
     const std::string version = version_of(files);

@@ -103,7 +103,8 @@ class QueueBuilder {
       if (entry.is(PendingRequest::kChange) && !entry.has_begun && turns[request.app]++ == 0 && is_deferred)
         queue.deferred_apps.insert(request.app);
       if (entry.change != nullptr && !is_deferred && (entry.change->removes || !is_migrating(request.app)))
-        queue.due_changes[request.app] = static_cast<size_t>(entry.change - view_.desired.at(request.app).waiting.data()) + 1;
+        queue.due_changes[request.app] =
+            static_cast<size_t>(entry.change - view_.desired.at(request.app).waiting.data()) + 1;
       if (!is_deferred) continue;
       if (entry.is(PendingRequest::kRun)) queue.deferred_runs.insert(Run{request.app, request.id, ""}.name());
       if (entry.is(PendingRequest::kJob)) queue.deferred_jobs.insert(request.id);
@@ -205,7 +206,8 @@ class QueueBuilder {
       if (std::ranges::any_of(view_.requested_runs, is_between)) first = entries_.size();
       place = std::max(place, change.sent);
       PendingRequest request = pending_change(app, change);
-      if (request.kind == "secret") request.why_final = "The secret has its new value already. To undo that, set it again.";
+      if (request.kind == "secret")
+        request.why_final = "The secret has its new value already. To undo that, set it again.";
       entries_.push_back({.request = std::move(request), .change = &change});
       for (size_t i = first; i < entries_.size(); ++i) entries_[i].place = place;
     }

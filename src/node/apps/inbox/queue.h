@@ -27,7 +27,7 @@ struct QueueView {
 };
 
 struct RequestQueue {
-  std::vector<PendingRequest> requests;  // the oldest first
+  std::vector<PendingRequest> requests;       // the oldest first
   std::map<std::string, size_t> due_changes;  // how many of an application's waiting changes have their turn
   // Those that may not begin yet.
   std::set<std::string> deferred_apps;  // whose next rollout waits

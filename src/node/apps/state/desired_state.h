@@ -38,7 +38,9 @@ class DesiredState {
 
   const AllChanges& apps() const { return apps_; }
   // Returns the accepted state, or null for an application without a request.
-  const DesiredApp* find(const std::string& app) const { return apps_.contains(app) ? &apps_.at(app).accepted : nullptr; }
+  const DesiredApp* find(const std::string& app) const {
+    return apps_.contains(app) ? &apps_.at(app).accepted : nullptr;
+  }
   // Returns a copy for write().
   AppChanges changes_of(const std::string& app) const { return apps_.contains(app) ? apps_.at(app) : AppChanges(); }
   // Returns the applications whose requests can't be read. They are not among apps().
