@@ -102,7 +102,7 @@ std::string Life::send(const std::string& app, const std::string& action, AppCha
   change.change = {id, action, "", change.sent / 1000};
   change.restarts[id] = "";
   const DataJob* job = node::active_job(leader_.book, app);
-  requests_judge_.send(app, change.change, job != nullptr && job->id == requests_judge_.stopped_by(app));
+  requests_judge_.send(app, change.change, change.sent, job != nullptr && job->id == requests_judge_.stopped_by(app));
   if (change.version) removed_.erase(app);
   leader_.desired[app].waiting.push_back(std::move(change));
   return id;

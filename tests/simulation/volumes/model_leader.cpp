@@ -109,7 +109,8 @@ void ModelLeader::accept(const std::string& app, size_t count, const AppStop& st
 // Each change leaves its ID among the restarts.
 void ModelLeader::show_changes(const std::string& app) {
   for (const DroppedChange& each : desired.at(app).dropped) requests_judge_.refuse(each.id);
-  for (const auto& [id, mark] : desired.at(app).accepted.restarts) requests_judge_.apply(id);
+  const DesiredApp& accepted = desired.at(app).accepted;
+  for (const auto& [id, mark] : accepted.restarts) requests_judge_.apply(id, accepted.is_removed);
 }
 
 void ModelLeader::begin_request(const std::string& app, const DesiredApp& wanted) {

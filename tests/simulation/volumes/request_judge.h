@@ -19,18 +19,25 @@ class RequestJudge {
   explicit RequestJudge(Scenario& scenario) : scenario_(scenario) {}
 
   // `is_restoring` is what its sender sees: a restore of the application is going on.
-  void send(const std::string& app, const Change& change, bool is_restoring) {
+  void send(const std::string& app, const Change& change, int64_t time, bool is_restoring) {
     const bool ends_stop = change.action == "deploy" && must_stay_stopped(app) && !is_restoring;
-    changes_.push_back({app, change.id, change.action, ends_stop ? restores_.at(app).id : ""});
+    changes_.push_back({app, change.id, change.action, ends_stop ? restores_.at(app).id : "", time});
   }
-  void cancel(const std::string& id) { find(id).fate = kCancelled; }
+  // The changes that wait share the place of the last one. What has passed them stays ahead if that one is cancelled.
+  void cancel(const std::string& id) {
+    Sent& cancelled = find(id);
+    cancelled.fate = kCancelled;
+    for (Sent& each : changes_) {
+      if (each.app == cancelled.app && each.fate == kWaiting) each.place = std::max(each.place, cancelled.place);
+    }
+  }
   // The change is part of the state that the swarm leader rolls out.
-  void apply(const std::string& id) {
+  void apply(const std::string& id, bool is_removed) {
     Sent& change = find(id);
     if (change.fate == kCancelled || change.fate == kRefused)
       scenario_.violated("the dropped change " + id + " takes effect");
     const bool is_new = std::exchange(change.fate, kApplied) == kWaiting;
-    if (is_new && must_stay_stopped(change.app) && restores_.at(change.app).id == change.ends_restore)
+    if (is_new && !is_removed && must_stay_stopped(change.app) && restores_.at(change.app).id == change.ends_restore)
       restores_.erase(change.app);
   }
   void refuse(const std::string& id) {
@@ -51,8 +58,10 @@ class RequestJudge {
 
   // A request has reached Docker, or the data.
   void note_effect(const PendingRequest& request) {
-    if (std::exchange(last_effects_[request.app], request.sent) > request.sent)
-      scenario_.violated(request.title() + " takes effect after a later request");
+    int64_t& last = last_effects_[request.app];
+    const int64_t place = request.type == PendingRequest::kChange ? find(request.id).place : request.sent;
+    if (last > place) scenario_.violated(request.title() + " takes effect after a later request");
+    last = std::max(last, request.sent);
   }
 
   // A restore of so many copies begins to replace files, or has replaced those of one.
@@ -85,6 +94,7 @@ class RequestJudge {
     std::string id;
     std::string action;
     std::string ends_restore;  // whose failure its sender has seen
+    int64_t place = 0;         // the latest in the order that it may have had
     Fate fate = kWaiting;
   };
   struct Restore {

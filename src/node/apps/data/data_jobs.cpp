@@ -326,12 +326,11 @@ void finish_step(const DataView& view, DataBook& book, DataJob& job, const StepR
   }
   kind_of(job).note(view, state, job, result);
   if (job.is_cancelling) return give_up(view, book, job);
-  // It would be the next restore's default.
-  if (job.request.kind == DataJobKind::kBackup && is_half_restored(book, job.request.app))
-    return fail_step(view, book, job, "a restore has failed with the data half replaced. Undo or repeat that first");
   const Result<DataSteps> more = next_steps(view, state, job);
   if (!more.ok() && awaits_node(view, job, more.error())) return;
   if (!more.ok()) return fail_step(view, book, job, more.error().message);
+  if (const Status<> allowed = check_not_half_restored(book, job, *more); !allowed.ok())
+    return fail_step(view, book, job, allowed.error().message);
   for (const DataStep& step : *more) {
     if (rules_of(step).writes == StepRules::kDraft) state.doomed.insert(kDraftTag);
     job.steps.push_back(step);

@@ -8,6 +8,7 @@
 #include "docker/labels.h"
 #include "node/apps/data/data_jobs.h"
 #include "node/apps/data/restore_deploys.h"
+#include "node/apps/data/step_rules.h"
 #include "node/apps/volumes/holds.h"
 
 namespace terrace::node {
@@ -72,14 +73,24 @@ bool is_half_restored(const DataBook& book, const std::string& app) {
                              [&](const DataJob& job) { return job.is_half_restored && job.request.app == app; });
 }
 
+Status<> check_not_half_restored(const DataBook& book, const DataJob& job, const std::vector<DataStep>& next) {
+  if (!is_half_restored(book, job.request.app)) return {};
+  if (job.request.kind == DataJobKind::kBackup)  // it would be the next restore's default
+    return Failure{std::string("a restore has failed with the data half replaced. Undo or repeat that first")};
+  const auto replaces = [](const DataStep& step) { return rules_of(step).writes == StepRules::kData; };
+  if (job.request.kind == DataJobKind::kRestore && job.step().kind == DataStep::kHold &&
+      std::ranges::none_of(next, replaces))
+    return Failure{
+        std::string("it would replace nothing, and start the tasks on half-replaced data. Choose another backup")};
+  return {};
+}
+
 void end_stops(const DataView& view, const AllChanges& desired, DataBook& book) {
   for (DataJob& job : book.jobs) {
     const std::string& app = job.request.app;
     if (!job.is_half_restored || !desired.contains(app)) continue;
     const DesiredApp& accepted = desired.at(app).accepted;
-    if (is_deployed_since(accepted, job.since) && view.request_of(app) == accepted.request &&
-        has_ended(view.records.at(app).phase))
-      let_go(job);
+    if (is_deployed_since(accepted, job.since) && view.request_of(app) == accepted.request) let_go(job);
   }
 }
 
@@ -124,8 +135,8 @@ std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook&
   }
   if (!service.labels.contains(kStoppedLabel)) return std::nullopt;
   // A deploy starts it after its migrations.
-  if ((job != nullptr && job->step().kind == DataStep::kRedeploy) || is_half_restored(book, service.app))
-    return std::nullopt;
+  const bool is_deployed = (job != nullptr && job->step().kind == DataStep::kRedeploy) || !view.is_settled(service.app);
+  if (is_deployed || is_half_restored(book, service.app)) return std::nullopt;
   nlohmann::json spec = held_spec(view.docker, view.ledger, service).value_or(service.spec);
   spec["Labels"].erase(kStoppedLabel);
   spec["Mode"]["Replicated"]["Replicas"] = wanted_replicas(service);

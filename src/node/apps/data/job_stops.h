@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "node/apps/data/data_view.h"
 #include "records/app_changes.h"
@@ -18,7 +19,9 @@ bool are_tasks_stopped(const DataView& view, const DataJob& job);
 // Returns whether a restore has failed with the data half replaced. What the services wrote would be lost with the
 // undo.
 bool is_half_restored(const DataBook& book, const std::string& app);
-// Ends that state where a later deploy has ended.
+// Fails if that state forbids a job its `next` steps.
+Status<> check_not_half_restored(const DataBook& book, const DataJob& job, const std::vector<DataStep>& next);
+// Ends that state where a later deploy has begun.
 void end_stops(const DataView& view, const AllChanges& desired, DataBook& book);
 
 AppStops stops_of(const DataBook& book, const AllChanges& desired);
