@@ -14,6 +14,8 @@ Result<Run> request_run(Apps& apps, const std::string& app, RunRequest request, 
   const AppReport report = TRY(apps.report_of(all, app));
   TRY(find_service(report, request.service));
   TRY(apps.require_recent(all));
+  if (report.stop == StopCause::kHalfRestored)
+    apps.reporter.caution("A restore has failed, so this run finds the data of " + app + " half replaced.");
   request.sent = request_time(apps.cluster);
   request.started = request.sent / 1000;
   request.who = apps.cluster.who;

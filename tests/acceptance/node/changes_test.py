@@ -97,6 +97,7 @@ class Changes(cancel_test.RequestsCase):
         self.node.end()
         self.send("deploy", folder)
         self.send("scale", "half", "web=3")
+        run = self.as_json("run", "-detach", "half", "web")["id"]
         failed = int(time.time()) + 1
         # As 0.4.0 has stored it.
         source = {"id": "20261201-030000-aaaa", "app": "half", "key": "key", "time": reports.ago(90), "parts": []}
@@ -117,6 +118,12 @@ class Changes(cancel_test.RequestsCase):
         self.settle("half")
         self.assertEqual((self.replicas("half_web"), self.replicas("seeded_seed")), (0, 0))
         self.assertEqual(self.outcomes("half")[2:4], [("deploy", "failed"), ("scale", "failed")])
+
+        def refusal() -> list[str]:
+            return [each["why"] for each in self.state("half")["runs"] if each["id"] == run and "why" in each]
+
+        self.assertIn("half replaced", until("the run has ended", refusal, 60)[0])
+        self.assertIn("A restore has failed", self.apps("run", "half", "web"))
         self.assertEqual(self.state("half")["stopped"]["cause"], "half restored")
         self.assertIn("after a failed restore", self.fails(1, "restart", "half"))
         self.assertIn("A restore has failed", self.apps("deploy", folder))

@@ -176,6 +176,7 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, DeployTurns turns, Proxy
     co_await keep_running_images(app);
     AppView view = view_of(app, runs, proxies);
     view.is_stopped = stays_stopped(stop, accepted(app));
+    if (view.is_stopped && view.record) view.secrets = view.record->secrets;  // no task could try a new value
     const Result<std::string> alarm = co_await firing_alarm(app);
     if (alarm.ok()) view.alarm = *alarm;
     if (!alarm.ok()) view.unread_alarm = alarm.error().message;

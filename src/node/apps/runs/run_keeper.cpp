@@ -95,9 +95,14 @@ Task<Result<nlohmann::json>> RunKeeper::admitted_spec(Run run) {
 
 Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step, DataRuns& data) {
   std::map<std::string, nlohmann::json> specs;
+  AppStops stops = data.stops();
   for (const Run& run : step.create) {
     Task<Result<nlohmann::json>> making = run.kind == RunKind::kData ? data.spec_of(run) : admitted_spec(run);
     Result<nlohmann::json> spec = co_await making;
+    // Its sender did not know how the restore would end. A later run may repair the data.
+    const int64_t sent = run.sent != 0 ? run.sent : run.started * 1000;  // the book does not keep it
+    if (run.kind == RunKind::kManual && sent < stops[run.app].half_restored_since * 1000)
+      spec = fail_with(Error::kRefused, "it has waited for a restore, which has failed with the data half replaced");
     warnings_.check("checking a run of " + run.app, spec);
     if (spec.ok()) specs[run.name()] = std::move(*spec);
     if (spec.ok() || spec.error().code != Error::kRefused) continue;
