@@ -161,7 +161,7 @@ void VolumeWorld::record(const docker::DockerView& docker) {
     return task.service_id == "db" && data_ != nullptr && machine_with(task.node_id) == data_;
   });
   if (!runs || is_recorded_ || gone.contains(data_->id)) return;
-  if (app::own_copy(ledger_, "shop", "db", data_->id) == nullptr)
+  if (app::own_copy(ledger_, "shop", "db", Place(data_->id)) == nullptr)
     return violated("the ledger does not have db on " + data_->id);
   is_recorded_ = true;
 }
@@ -200,7 +200,8 @@ Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool becam
   const docker::DockerView docker = docker_view(raft);
   const bool was_recorded = is_recorded_;
   record(docker);
-  if (is_recorded_ && !was_recorded && losses_ > 0 && app::own_copy(ledger_, "shop", "db", data_->id)->loss.empty())
+  if (is_recorded_ && !was_recorded && losses_ > 0 &&
+      app::own_copy(ledger_, "shop", "db", Place(data_->id))->loss.empty())
     violated("db has lost its data, and nobody is told");
   deploy(raft, docker);
   rebalance(raft, docker);

@@ -322,7 +322,8 @@ int apps_scale_command(Context& context, const Arguments& arguments) {
 int apps_restart_command(Context& context, const Arguments& arguments) {
   Flags flags("apps restart [options] NAME [SERVICE]",
               "Replaces the tasks of an application as a deploy does, with the same version and without migrations. A "
-              "service with a local volume must stop before it starts, so it is restarted only if it is named.");
+              "service with a local volume must stop before it starts, so it is restarted only if it is named. The "
+              "same holds for a service that is done.");
   AppsCommand command(context, flags);
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;
