@@ -65,8 +65,11 @@ Result<std::string> version_of_entry(Apps& apps, const std::string& app, const s
 
 Apps::MakeChange unless_removed(const std::string& app, const AppChange& change) {
   return [=](const DesiredApp& expected) -> Result<AppChange> {
-    if (expected.is_removed) return unknown_app(app);
-    return change;
+    if (!expected.is_removed) return change;
+    const PendingRequest removal = pending_change(app, expected);
+    return refuse(
+        fmt::format("{} has asked for {} of {}", removal.who, removal.title(), app),
+        fmt::format("Nothing was changed. If that still waits, \"{}\" cancels it.", removal.cancel_command()));
   };
 }
 

@@ -127,7 +127,7 @@ class Cancel(RequestsCase):
     def test_a_scale_does_not_take_the_place_of_a_removal(self) -> None:
         with self.without_leader():
             removal = self.as_json("remove", "-auto-approve", "-detach", "shop")["request"]
-            self.fails(1, "scale", "-detach", "shop", "web=2")
+            self.assertIn(f"the removal {removal[:8]}", self.fails(1, "scale", "-detach", "shop", "web=2"))
             self.assertEqual(self.wanted()["request"], removal)
 
     def test_what_has_ended_or_is_unknown_is_refused(self) -> None:

@@ -800,6 +800,7 @@ TEST(DataJobs, HalfRestoredDataTakesNoBackupAndOnlyALaterDeployOrARemoval) {
   begin_jobs(world.view(), {{"2", {DataJobKind::kBackup, "shop", world.now}}}, world.book);
   finish_step(world.view(), world.book, world.book.jobs.back(), {});
   EXPECT_THAT(world.book.jobs.back().error, testing::HasSubstr("half replaced"));
+  EXPECT_EQ(world.book.apps.at("shop").backup.failures, 0);
   const DataJob restore{.id = "3", .request = {DataJobKind::kRestore, "shop"}, .steps = {{kHold}}};
   EXPECT_FALSE(check_not_half_restored(world.book, restore, {{kStop}, {kRedeploy}}).ok());
   EXPECT_TRUE(check_not_half_restored(world.book, restore, {{kStop}, {kLoad}, {kRedeploy}}).ok());

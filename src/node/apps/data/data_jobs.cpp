@@ -101,6 +101,8 @@ void end_job(const DataView& view, DataBook& book, DataJob& job) {
   job.since = view.now;
   const bool is_cancelled = !job.cancelled_by.empty();
   if (!is_cancelled) note_restore(view, book, job);
+  // A refusal says nothing about the backups.
+  if (job.request.kind == DataJobKind::kBackup && is_half_restored(book, job.request.app)) return;
   const auto state = book.apps.find(job.request.app);
   if (state != book.apps.end() && (!is_cancelled || job.is_automatic)) kind_of(job).note_end(state->second, job);
 }
