@@ -10,6 +10,7 @@
 #include "node/apps/data/job_stops.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/restore_deploys.h"
+#include "node/apps/deploy/half_restored.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"

@@ -19,6 +19,7 @@
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
 #include "node/apps/data/step_rules.h"
+#include "node/apps/deploy/half_restored.h"
 #include "node/database/postgres.h"
 #include "node/runtime/image_sources.h"
 

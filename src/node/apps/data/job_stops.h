@@ -25,10 +25,6 @@ Status<> check_not_half_restored(const DataBook& book, const DataJob& job, const
 void end_stops(const DataView& view, const AllChanges& desired, DataBook& book);
 
 AppStops stops_of(const DataBook& book, const AllChanges& desired);
-// Returns whether the rollouts of an application give it no tasks.
-bool stays_stopped(const AppStop& stop, const DesiredApp& accepted);
-// Returns the rule by which the swarm leader drops the changes of a stopped application.
-Refusal refusal_of(const std::string& app, const AppStop& stop);
 
 // Returns the spec that stops a service for its application's job, or starts it again, if either is due.
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service);
