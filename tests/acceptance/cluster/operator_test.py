@@ -131,12 +131,15 @@ class MachinesTest(Operator):
 
 
 class RollTest(Operator):
-    def make_outdated(self, role, word):
-        """Changes the role's configuration, later than its nodes were launched. (The emulator says of every instance that it was
-        made from the newest version of the launch template.)"""
+    def await_later_second(self, role):
         launched = max(i["LaunchTime"] for r in self.ec2.describe_instances(InstanceIds=list(self.nodes(role)))["Reservations"]
                        for i in r["Instances"])
         until("a later second", lambda: time.time() > launched.timestamp() + 1)
+
+    def make_outdated(self, role, word):
+        """Changes the role's configuration, later than its nodes were launched. (The emulator says of every instance that it was
+        made from the newest version of the launch template.)"""
+        self.await_later_second(role)
         cluster.node_file(self.cluster.directory, role, "etc/motd", word + "\n")
         self.terrace("config", "push", "-auto-approve", role)
 
@@ -161,6 +164,7 @@ class RollTest(Operator):
         self.make_outdated("worker", "zeroth")  # so that the nodes are older than what follows
         self.terrace("roll", "-auto-approve", "worker")
         before = self.nodes("worker")
+        self.await_later_second("worker")
         cluster.node_file(self.cluster.directory, "worker", "etc/motd", "of up\n")
         plan = self.terrace("plan", "worker")
         named = re.findall(r"worker +(.*) \(configuration\)\n.*next boot.*\n.*\n  terrace roll worker\n", plan)

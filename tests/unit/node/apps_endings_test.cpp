@@ -192,6 +192,10 @@ TEST(AppsEndings, AServerThatIsDoneIsWarnedOfAndDoesNotCountAsRunning) {
   app.services = {view_of(seed)};
   EXPECT_EQ(std::tuple(app.running(), app.desired(), app.done()), std::tuple(0U, 0U, 1U));
   EXPECT_FALSE(app.has_warnings());
+  DockerView reported_again = seed;
+  reported_again.services[0].labels[kDoneLabel] = "1";
+  reported_again.tasks[0].status_time = seconds(3600);
+  EXPECT_THAT(view_of(reported_again).warnings, IsEmpty());
   std::vector<DockerView> servers(4, seed);
   servers[0].tasks[0].open_ports = {5432};
   servers[1].tasks[0].status_time = seconds(3600);

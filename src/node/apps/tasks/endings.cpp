@@ -76,9 +76,10 @@ bool looks_like_server(const Service& service, const std::vector<Slot>& slots) {
   const bool is_one_off = service.task.restart == RestartCondition::kNone;
   const auto was_server = [&](const Slot& slot) {
     const SwarmTask& task = *slot.task;
+    // Docker reports an ended task again after its restart, with a new time. So that counts only at first.
+    const bool is_long = !service.labels.contains(kDoneLabel) && task.status_time - task.created >= kLongestWork;
     return is_done(service, task) &&
-           (has_ports || !task.open_ports.empty() ||
-            (!is_one_off && (service.task.has_health_check || task.status_time - task.created >= kLongestWork)));
+           (has_ports || !task.open_ports.empty() || (!is_one_off && (service.task.has_health_check || is_long)));
   };
   return service.labels.contains(kDoneServerLabel) || std::ranges::any_of(slots, was_server);
 }
