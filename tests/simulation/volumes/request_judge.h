@@ -23,14 +23,7 @@ class RequestJudge {
     const bool ends_stop = change.action == "deploy" && must_stay_stopped(app) && !is_restoring;
     changes_.push_back({app, change.id, change.action, ends_stop ? restores_.at(app).id : "", time});
   }
-  // The changes that wait share the place of the last one. What has passed them stays ahead if that one is cancelled.
-  void cancel(const std::string& id) {
-    Sent& cancelled = find(id);
-    cancelled.fate = kCancelled;
-    for (Sent& each : changes_) {
-      if (each.app == cancelled.app && each.fate == kWaiting) each.place = std::max(each.place, cancelled.place);
-    }
-  }
+  void cancel(const std::string& id) { drop(find(id), kCancelled); }
   // The change is part of the state that the swarm leader rolls out.
   void apply(const std::string& id, bool is_removed) {
     Sent& change = find(id);
@@ -47,7 +40,7 @@ class RequestJudge {
     const bool is_stopped = must_stay_stopped(change.app) && restores_.at(change.app).id != change.ends_restore;
     if (!lacks_app && (!is_stopped || change.action == "remove"))
       scenario_.violated("the " + change.action + " " + id + " is refused without a cause");
-    change.fate = kRefused;
+    drop(change, kRefused);
   }
   // No request waits any more.
   void check_all_ended() {
@@ -104,6 +97,13 @@ class RequestJudge {
   };
 
   Sent& find(const std::string& id) { return *std::ranges::find(changes_, id, &Sent::id); }
+  // The changes that wait share the place of the last one. What has passed them stays ahead if that one is dropped.
+  void drop(Sent& dropped, Fate fate) {
+    dropped.fate = fate;
+    for (Sent& each : changes_) {
+      if (each.app == dropped.app && each.fate == kWaiting) each.place = std::max(each.place, dropped.place);
+    }
+  }
   bool is_deployed_before(const Sent& change) const {
     bool is_deployed = false;
     for (const Sent* each = changes_.data(); each != &change; ++each) {
