@@ -257,6 +257,9 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
     if (fails) continue;
     if (step.kind == DataStep::kClaim && mark.line != 0) return Failure{"the node has another volume " + volume};
     if (step.kind == DataStep::kErase) mark = {};
+    // An earlier restore may have filled it since the operator has given it up.
+    if (step.kind == DataStep::kErase && job.request.kind == DataJobKind::kErase && !job.is_automatic)
+      judge_.excuse(volume);
     if (step.kind == DataStep::kCopyIn) mark = snapshots.at(job.snapshot).marks.at(volume);
     if (step.kind == DataStep::kSave || step.kind == DataStep::kCopyOut) {
       snapshots[id].marks[volume] = mark;

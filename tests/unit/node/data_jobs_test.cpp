@@ -807,6 +807,14 @@ TEST(DataJobs, HalfRestoredDataTakesNoBackupAndOnlyALaterDeployOrARemoval) {
   EXPECT_TRUE(check_not_half_restored(world.book, restore, {{kStop}, {kLoad}, {kRedeploy}}).ok());
 }
 
+TEST(DataJobs, ARestoredCopyTakesThePlaceOfANewOneWhoseNodeIsLost) {
+  VolumeLedger ledger{{{"shop", "shop_data", Place("i-a"), CopyState::kLost, "placed"}}};
+  note_restored(ledger, "shop", {"shop_data", "s", "shop_data", "restored", 1, true}, Place("i-b"), 1, 2);
+  const std::vector<const VolumeCopy*> copies = copies_of(ledger, "shop", "shop_data");
+  ASSERT_EQ(copies.size(), 1U);
+  EXPECT_EQ(std::tuple(copies[0]->place.name, copies[0]->id, copies[0]->number), std::tuple("i-b", "restored", 1U));
+}
+
 TEST(DataJobs, OnlyTheFirstAttemptOfACopyTrustsTheOneBefore) {
   DataWorld world(1);
   DataJob job{.id = "1",

@@ -80,7 +80,9 @@ void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredC
                    int64_t saved, int64_t now) {
   VolumeCopy* copy = own_copy(ledger, app, restored.name, place);
   for (VolumeCopy& each : ledger.copies) {
-    if (copy == nullptr && each.belongs_to(app) && each.name == restored.name && each.id == restored.id) copy = &each;
+    // The deploy without tasks has placed a new copy, and its node may be lost since.
+    const bool is_it = each.id == restored.id || (restored.is_new && each.is_lost() && each.number == restored.number);
+    if (copy == nullptr && each.belongs_to(app) && each.name == restored.name && is_it) copy = &each;
   }
   if (copy == nullptr) {
     copy = &put_copy(ledger, {app, restored.name, place, CopyState::kUnused, restored.id, restored.number});
