@@ -96,6 +96,10 @@ const Record<AppHistory> kAppHistory = declare_record<AppHistory>(
 const Record<VolumeLedger> kVolumeLedger =
     declare_record<VolumeLedger>("etcd/apps/volumes.json", 8 * kMiB, "the copies of volumes, and their nodes",
                                  "Restore its previous version in S3, or delete it to rebuild it from the services.");
+const Record<DiskBook> kDiskBook = declare_record<DiskBook>(
+    "etcd/apps/disks.json", 8 * kMiB, "the kept disks, their handovers and their snapshots", kRestore);
+const Record<DiskRequests> kDiskRequests = declare_record<DiskRequests>(
+    "etcd/apps/disk-requests.json", kMiB, "requests to hand over, recover or give up a disk", kDelete);
 const Record<RunBook> kRunBook =
     declare_record<RunBook>("etcd/apps/runs.json", 32 * kMiB, "migrations, schedules and other runs", kRestoreOrDelete);
 const Record<RunRequest> kRunRequest =
@@ -133,6 +137,8 @@ const Record<ListedApps> kListedApps = declare_record<ListedApps>(
     "etcd/settings/applications.json", 4 * kMiB, "the listed applications", "Run \"terrace up applications\".");
 const Record<BackupSettings> kBackupSettings = declare_record<BackupSettings>(
     "etcd/settings/backups.json", 64 * kKiB, "the bucket and the schedule of backups", "Run \"terrace up backups\".");
+const Record<DiskSettings> kDiskSettings = declare_record<DiskSettings>(
+    "etcd/settings/disks.json", 4 * kKiB, "how often kept disks get a snapshot", "Run \"terrace up etcd\".");
 
 const std::vector<CatalogEntry>& catalog() {
   return g_catalog;

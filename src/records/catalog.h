@@ -9,6 +9,7 @@
 #include "records/apps_report.h"
 #include "records/data_jobs.h"
 #include "records/databases.h"
+#include "records/disks.h"
 #include "records/etcd.h"
 #include "records/history.h"
 #include "records/logs.h"
@@ -56,6 +57,8 @@ extern const Record<AppRecords> kAppRecords;
 extern const Record<AppsReport> kAppsReport;
 extern const Record<AppHistory> kAppHistory;
 extern const Record<VolumeLedger> kVolumeLedger;
+extern const Record<DiskBook> kDiskBook;
+extern const Record<DiskRequests> kDiskRequests;
 extern const Record<RunBook> kRunBook;
 extern const Record<RunRequest> kRunRequest;
 extern const Record<OutputRequest> kOutputRequest;
@@ -75,6 +78,7 @@ extern const Record<AlarmSettings> kAlarmSettings;
 extern const Record<HttpsSettings> kHttpsSettings;
 extern const Record<ListedApps> kListedApps;
 extern const Record<BackupSettings> kBackupSettings;
+extern const Record<DiskSettings> kDiskSettings;
 
 struct CatalogEntry {
   RecordKind kind;

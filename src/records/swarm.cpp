@@ -7,7 +7,7 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kLeavingWords = {"", "scale-in", "spot", "reboot"};
+constexpr std::array kLeavingWords = {"", "scale-in", "spot", "reboot", "disk"};
 
 }  // namespace
 
@@ -20,6 +20,21 @@ void describe(Fields& fields, SwarmRecord& record) {
   fields.required("generation", record.generation);
 }
 
+void describe(Fields& fields, DiskOrder& order) {
+  fields.required("number", order.number);
+  fields.required("volume", order.volume);
+  fields.optional("images", order.images);
+}
+
+void describe(Fields& fields, DiskAnswer& answer) {
+  fields.always("mounted", answer.mounted);
+  fields.optional("volumes", answer.has_volumes);
+  fields.optional("btrfs", answer.is_btrfs);
+  fields.optional("order", answer.order);
+  fields.optional("released", answer.is_released);
+  fields.optional("error", answer.error);
+}
+
 void describe(Fields& fields, SwarmState& state) {
   fields.layout = Layout::kBare;
   fields.always("id", state.id);
@@ -28,6 +43,7 @@ void describe(Fields& fields, SwarmState& state) {
   fields.always("token", state.token);
   fields.always("managers", state.managers);
   fields.always("strays", state.orphans);
+  fields.optional("disks", state.disks);
 }
 
 void describe(Fields& fields, SwarmObject& object) {
@@ -42,6 +58,7 @@ void describe(Fields& fields, SwarmStatus& status) {
   if (fields.is_reading() || status.leaving != Leaving::kNo)
     fields.always("leaving", AsWord<Leaving>{status.leaving, kLeavingWords, Leaving::kNo});
   fields.optional("secret_variables", status.has_secret_variables);
+  fields.optional("disk", status.disk);
   if (fields.is_reading() && fields.has("swarm")) status.membership.emplace();
   if (!status.membership) return;
   fields.always("swarm", status.membership->record);

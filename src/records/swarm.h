@@ -17,6 +17,26 @@ struct SwarmRecord {
   bool operator==(const SwarmRecord&) const = default;
 };
 
+// Which data disk a node must have. A node without an order has the one that it was launched with.
+struct DiskOrder {
+  uint64_t number = 0;                // grows with each order. A node never goes back to a lower one
+  std::string volume = {};            // to mount, and never to format; empty for none. The node releases any other
+  std::set<std::string> images = {};  // to pull before the release, if that is quick
+  bool operator==(const DiskOrder&) const = default;
+};
+using DiskOrders = std::map<std::string, DiskOrder>;  // by instance
+
+// What a node says of its data disk.
+struct DiskAnswer {
+  std::string mounted = {};  // the volume's ID, by its serial; empty if there is none
+  bool has_volumes = false;  // Docker's volumes are on that disk, and not on Docker's own
+  bool is_btrfs = false;
+  uint64_t order = 0;        // the number of the last order that it has stored
+  bool is_released = false;  // it uses no data disk but that of this order, and will mount no other
+  std::string error = {};    // a sentence, if it has the order's volume and can't mount it
+  bool operator==(const DiskAnswer&) const = default;
+};
+
 // The cluster's current swarm. It is changed only by compare-and-swap.
 struct SwarmState {
   std::string id;  // empty while a new one is formed
@@ -25,11 +45,12 @@ struct SwarmState {
   std::string token;                            // to join as a worker
   std::map<std::string, std::string> managers;  // addresses by instance
   std::set<std::string> orphans;                // instances that report an entry that the swarm does not have
+  DiskOrders disks = {};                        // the leader's copy of DiskBook::orders
   bool operator==(const SwarmState&) const = default;
 };
 
 // The reason why a node is being drained.
-enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot };
+enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot, kDisk };
 
 // The swarm membership that a node reports for its engine.
 struct SwarmMembership {
@@ -43,7 +64,8 @@ struct SwarmMembership {
 struct SwarmStatus {
   std::optional<SwarmMembership> membership;  // nullopt until its engine has responded
   Leaving leaving = Leaving::kNo;
-  bool has_secret_variables = false;  // always set, because a leader of 0.4.0 asks for it
+  bool has_secret_variables = false;    // always set, because a leader of 0.4.0 asks for it
+  std::optional<DiskAnswer> disk = {};  // none from etcd nodes, and from agents up to 0.4.0
   bool operator==(const SwarmStatus&) const = default;
 };
 
@@ -56,6 +78,7 @@ struct SwarmObject {
 };
 
 void describe(Fields& fields, SwarmRecord& record);
+void describe(Fields& fields, DiskOrder& order);
 void describe(Fields& fields, SwarmState& state);
 void describe(Fields& fields, SwarmObject& object);
 // The members of a node's registry entry.

@@ -14,7 +14,7 @@ SUBFOLDERS = {
     "app": ["", "compat", "versions", "registry", "volumes", "render", "admission", "backups"],
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/tasks", "apps/volumes",
              "apps/state", "apps/history", "apps/registry", "apps/output", "apps/runs", "apps/deploy",
-             "apps/placement", "apps/data", "apps/inbox", "apps", "worker", "updates", ""],
+             "apps/disks", "apps/placement", "apps/data", "apps/inbox", "apps", "worker", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
                 "nodes", "run", "apps/project", "apps", "apps/data", "transfer", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",

@@ -40,7 +40,8 @@ TEST(Catalog, StoredBytesStay) {
                     kSwarmObject, kApplyRequest, kRepairs, kRollNotice, kEtcdRoll, kRoleRoll, kClusterLease,
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
-                    kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage);
+                    kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage,
+                    kDiskBook, kDiskRequests);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

@@ -43,6 +43,7 @@ struct WorkerReport {
   std::map<std::string, std::set<int>> open_ports = {};  // the TCP ports of tasks in their first seconds, by their ids
   std::set<std::string> ready = {};                      // see SwarmTask::is_ready
   std::set<std::string> one_address = {};                // the public tasks that listen on only one of their addresses
+  std::string disk = {};  // the ID of the data disk that `inventory` was taken from; empty if that is unknown
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance
