@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "records/etcd_recovery.h"
+
 namespace terrace::inline records {
 
 namespace {
@@ -41,6 +43,8 @@ const Record<NodeCondition> kMemberProblems = declare_record<NodeCondition>(
     "etcd/problems/{ID}.json", 64 * kKiB, "an etcd node's problems, while it has any", kDelete, RecordKind::kPerNode);
 const Record<ClusterReport> kEtcdReport =
     declare_record<ClusterReport>("etcd/status.json", 256 * kKiB, "the leader's report on etcd", kRewritten);
+const Record<EtcdRecovery> kEtcdRecovery = declare_record<EtcdRecovery>(
+    "etcd/recovery.json", 4 * kMiB, "former and terminated etcd nodes, and the automatic restores", kRestoreOrDelete);
 const Record<BackupRequest> kBackupRequest =
     declare_record<BackupRequest>("etcd/backup.json", 4 * kKiB, "the request for a snapshot", kDelete);
 const Record<UpgradeRequest> kUpgradeRequest =

@@ -26,6 +26,8 @@
 namespace terrace::inline records {
 
 // etcd
+struct EtcdRecovery;  // in records/etcd_recovery.h
+extern const Record<EtcdRecovery> kEtcdRecovery;
 extern const Record<Marker> kMarker;
 extern const Record<std::string> kInitialCluster;
 extern const Record<Report> kMemberReport;

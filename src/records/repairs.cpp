@@ -10,10 +10,10 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kHoldNames = {"none",         "paused",         "restoring",    "responds",  "outage",
-                                   "rebooting",    "volumes",        "data_unknown", "protected", "suspended",
-                                   "stopped",      "booting",        "waiting",      "rolling",   "etcd_quorum",
-                                   "swarm_quorum", "group_changing", "denied",       "queued",    "other"};
+constexpr std::array kHoldNames = {
+    "none",         "paused",       "restoring",      "responds", "outage",  "rebooting", "volumes",
+    "data_unknown", "protected",    "suspended",      "stopped",  "booting", "waiting",   "rolling",
+    "etcd_quorum",  "swarm_quorum", "group_changing", "denied",   "queued",  "handover",  "other"};
 static_assert(kHoldNames.size() == static_cast<size_t>(RepairHold::kOther) + 1);
 constexpr std::array kReplacementStates = {"pending", "done", "failed", "dismissed"};
 

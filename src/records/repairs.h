@@ -35,7 +35,8 @@ enum class RepairHold : uint8_t {
   kGroupChanging,
   kDenied,
   kQueued,
-  kOther,  // written by a later version
+  kHandover,  // it gives or takes a data disk
+  kOther,     // written by a later version
 };
 const char* to_string(RepairHold hold);  // "etcd_quorum"
 

@@ -111,6 +111,8 @@ HoldText hold_text(RepairHold hold) {
       return {Level::kNotice,
               "The node holds a reboot lock and may be installing an update. If it does not recover, the lock blocks "
               "the update on the other nodes until you replace this node."};
+    case RepairHold::kHandover:
+      return {Level::kNotice, "The node is giving or taking a data disk. Auto-repair waits until that has ended."};
     case RepairHold::kVolumes:
       return {Level::kWarning,
               "Tasks have stored data on the node's disks, and a replacement would delete it. Back up any data that "
