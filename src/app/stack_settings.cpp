@@ -23,7 +23,10 @@ Task<Result<StackSettings>> read_stack_settings(DurableStore& store) {
   if (!apps.ok()) co_return Failure{apps.error()};
   const Result<Stored<BackupSettings>> backups = co_await kBackupSettings.read(store);
   if (!backups.ok()) co_return Failure{backups.error()};
-  co_return StackSettings{https->value.value_or(HttpsSettings()), apps->value.value_or(ListedApps()), backups->value};
+  const Result<Stored<DiskSettings>> disks = co_await kDiskSettings.read(store);
+  if (!disks.ok()) co_return Failure{disks.error()};
+  co_return StackSettings{https->value.value_or(HttpsSettings()), apps->value.value_or(ListedApps()), backups->value,
+                          disks->value.value_or(DiskSettings())};
 }
 
 }  // namespace terrace::inline app

@@ -19,6 +19,7 @@ struct StackSettings {
   HttpsSettings https;
   std::map<std::string, ListedApp> applications = {};
   std::optional<BackupSettings> backups = {};
+  DiskSettings disks = {};
 
   // Returns null if the application is not listed.
   const ListedApp* find(const std::string& app) const;
