@@ -31,10 +31,10 @@ OPERATIONS = {
         DeleteItem GetItem PutItem UpdateItem
     """,
     "ec2": """
-        CreateDefaultVpc CreateKeyPair DeleteLaunchTemplateVersions DeleteNetworkInterface DescribeAccountAttributes
-        DescribeAddressesAttribute DescribeInstanceStatus DescribeInstanceTypeOfferings DescribeManagedPrefixLists
-        DescribeTags DescribeVpcClassicLink DetachNetworkInterface GetConsoleOutput GetEbsDefaultKmsKeyId
-        GetIpamPoolAllocations ModifyAddressAttribute RebootInstances ResetAddressAttribute
+        CreateDefaultVpc CreateKeyPair DeleteLaunchTemplateVersions DeleteNetworkInterface DeleteSnapshot
+        DescribeAccountAttributes DescribeAddressesAttribute DescribeInstanceStatus DescribeInstanceTypeOfferings
+        DescribeManagedPrefixLists DescribeTags DescribeVpcClassicLink DetachNetworkInterface GetConsoleOutput
+        GetEbsDefaultKmsKeyId GetIpamPoolAllocations ModifyAddressAttribute RebootInstances ResetAddressAttribute
     """,
     "ecr": """
         BatchDeleteImage CompleteLayerUpload DescribeImages GetAuthorizationToken InitiateLayerUpload PutImage
