@@ -35,6 +35,7 @@ Group group_of(const Json& described, const std::string& cluster) {
   group.min = number_of(described, "MinSize");
   group.desired = number_of(described, "DesiredCapacity");
   group.max = number_of(described, "MaxSize");
+  group.subnets = text_at(described, "VPCZoneIdentifier");
   Json source = described.value("LaunchTemplate", Json());
   if (source.is_null() && described.contains("MixedInstancesPolicy"))
     source = described["MixedInstancesPolicy"]["LaunchTemplate"].value("LaunchTemplateSpecification", Json::object());
@@ -113,6 +114,9 @@ Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std:
     const Json& data = object_at(versions[0], "LaunchTemplateData");
     group.image_id = text_at(data, "ImageId");
     group.instance_type = text_at(data, "InstanceType");
+    for (const Json& disk : list_at(data, "BlockDeviceMappings")) {
+      if (text_at(disk, "DeviceName") == kDataDevice) group.data_gib = number_at(object_at(disk, "Ebs"), "VolumeSize");
+    }
   }
   co_return true;
 }
@@ -123,10 +127,14 @@ int64_t Group::in_service() const {
   return std::count_if(nodes.begin(), nodes.end(), [](const Node& node) { return node.in_service(); });
 }
 
+bool Group::is_outdated(const Node& node) const {
+  return !node.template_version.empty() && node.template_version != template_version && !node.has_grown;
+}
+
 std::vector<Node> Group::outdated() const {
   std::vector<Node> old;
   for (const Node& node : nodes) {
-    if (!node.template_version.empty() && node.template_version != template_version) old.push_back(node);
+    if (is_outdated(node)) old.push_back(node);
   }
   return old;
 }

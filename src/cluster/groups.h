@@ -11,6 +11,8 @@
 
 namespace terrace::cluster {
 
+inline constexpr const char* kDataDevice = "/dev/xvdc";  // in the launch template
+
 struct Node {
   std::string id;  // i-...
   std::string role;
@@ -29,6 +31,8 @@ struct Node {
   std::string template_version;  // of the launch template it was made from
   std::string launched;          // RFC 3339
   int64_t launched_s = 0;        // since 1970; 0 where AWS does not say
+  // Its version of the template differs from the group's only in the size of the data disk, and it has that size.
+  bool has_grown = false;
 
   bool in_service() const { return lifecycle == "InService" && healthy; }
   Architecture architecture() const { return architecture_of_type(instance_type); }
@@ -47,10 +51,13 @@ struct Group {
   std::vector<std::string> target_groups = {};  // ARNs
   std::vector<Node> nodes;                      // by launch, oldest first
   std::string instance_type = {};               // of the launch template
+  uint64_t data_gib = 0;                        // the same; 0 if it has no data disk
+  std::string subnets = {};                     // IDs, with commas between them
 
   Architecture architecture() const { return architecture_of_type(instance_type); }  // of new nodes
   int64_t in_service() const;
-  // Nodes that were made from another version of the launch template than new ones would be.
+  // Returns whether the node was made from another version of the launch template than new ones would be.
+  bool is_outdated(const Node& node) const;
   std::vector<Node> outdated() const;
 };
 

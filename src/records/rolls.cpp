@@ -17,11 +17,26 @@ void describe(Fields& fields, GroupSize& size) {
   fields.required("max", size.max);
 }
 
+void describe(Fields& fields, NarrowedSubnets& subnets) {
+  fields.required("usual", subnets.usual);
+  fields.required("only", subnets.only);
+}
+
+void describe(Fields& fields, RollHandover& handover) {
+  fields.required("request", handover.request);
+  fields.required("from", handover.from);
+  fields.required("to", handover.to);
+  fields.optional("tasks", handover.tasks);
+  fields.optional("back", handover.is_back);
+}
+
 void describe(Fields& fields, RollRecord& record) {
   fields.layout = Layout::kBare;
   fields.optional("before", record.before);
   fields.optional("usual", record.usual);
   fields.optional("grown", record.grown);
+  fields.optional("subnets", record.subnets);
+  fields.optional("handover", record.handover);
 }
 
 void describe(Fields& fields, ClusterLease& lease) {

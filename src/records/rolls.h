@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include "base/architecture.h"
@@ -22,11 +23,30 @@ struct GroupSize {
   bool operator==(const GroupSize&) const = default;
 };
 
+// A group that launches only in one subnet for the moment. The values are its VPCZoneIdentifier.
+struct NarrowedSubnets {
+  std::string usual;
+  std::string only;
+  bool operator==(const NarrowedSubnets&) const = default;
+};
+
+// A data disk on its way between two running nodes, until its tasks run again.
+struct RollHandover {
+  std::string request;  // the ID of the DiskRequest
+  std::string from;     // an instance
+  std::string to;
+  std::map<std::string, uint64_t> tasks = {};  // that ran before, for each application that stops
+  bool is_back = false;                        // they have not started on the new node
+  bool operator==(const RollHandover&) const = default;
+};
+
 // The record that a roll stores in the bucket, for resuming it and for `roll -back`.
 struct RollRecord {
   std::optional<Launch> before;    // the launch settings before the last roll
   std::optional<GroupSize> usual;  // the group's size before a surge
   std::optional<GroupSize> grown;  // the group's size during the surge
+  std::optional<NarrowedSubnets> subnets = {};
+  std::optional<RollHandover> handover = {};
   bool operator==(const RollRecord&) const = default;
 };
 
