@@ -62,10 +62,10 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
-  terms_.emplace(Applications::Parts{effects.loop, effects.clock, effects.files, effects.random, processes_,
-                                     effects.network, parts.client, store_, parts.etcd, docker_, parts.settings,
-                                     parts.root, log_, parts.groups, parts.activity, *parts.watch,
-                                     [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }});
+  terms_.emplace(Applications::Parts{
+      effects.loop, effects.clock, effects.files, effects.random, processes_, effects.network, parts.client, store_,
+      parts.etcd, docker_, parts.settings, parts.root, log_, parts.groups, parts.activity, *parts.watch,
+      [this] { return swarm_name(agent_.view()); }, [this] { agent_.hurry(); }, &agent_});
 }
 
 Task<void> Containers::run() {

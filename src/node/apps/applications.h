@@ -30,6 +30,7 @@
 #include "node/etcd/cluster_groups.h"
 #include "node/proxy/routes.h"
 #include "node/runtime/activity.h"
+#include "node/swarm/disk_nodes.h"
 
 namespace terrace::node {
 
@@ -55,6 +56,7 @@ class Applications {
     const BucketWatch& watch;
     std::function<std::string()> swarm = [] { return std::string(); };  // returns RunView::swarm
     std::function<void()> hurry = [] {};                                // asks for the next pass without a pause
+    DiskNodes* disk_nodes = nullptr;
   };
   explicit Applications(const Parts& parts);
 

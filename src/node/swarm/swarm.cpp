@@ -305,8 +305,15 @@ class Decision {
     return newest + 1;
   }
 
-  SwarmStep form_new_swarm(std::string why) const {
+  // The orders for disks outlive a swarm.
+  SwarmState fresh_state() const {
     SwarmState state;
+    if (view_.state) state.disks = view_.state->disks;
+    return state;
+  }
+
+  SwarmStep form_new_swarm(std::string why) const {
+    SwarmState state = fresh_state();
     state.generation = next_generation();
     state.forming = view_.me;
     return write(std::move(state), std::move(why));
@@ -319,7 +326,7 @@ class Decision {
              each.membership->record.generation > view_.record->generation;
     });
     if (is_outdated) return wait("another manager has newer data");
-    SwarmState state;
+    SwarmState state = fresh_state();
     state.id = view_.record->id;
     state.generation = view_.record->generation;
     state.token = engine_.token;
@@ -351,7 +358,7 @@ class Decision {
     if (!has_begun) return leave("a new swarm is needed");
     if (!engine_.leads())
       return view_.lost >= policy_.grace_period ? leave("the new swarm has not started") : starting();
-    SwarmState formed;
+    SwarmState formed = fresh_state();
     formed.id = view_.record->id;
     formed.generation = state.generation;
     formed.token = engine_.token;

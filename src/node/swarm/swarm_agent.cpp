@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/try.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -149,6 +150,31 @@ Task<void> SwarmAgent::reconcile_applications() {
   has_reconciled_ = true;
   const Status<> done = co_await catch_exceptions(std::move(pass));
   if (!done.ok()) parts_.log.write(LogLevel::kError, "managing the applications: " + done.error().message);
+}
+
+// Replaces only the state that this pass began with, so a leader that has been deposed since writes nothing.
+Task<Status<>> SwarmAgent::order(DiskOrders orders) {
+  if (!view_.state) co_return Failure{"the swarm's state is unknown"};
+  if (view_.state->disks == orders) co_return Status<>();
+  SwarmState state = *view_.state;
+  state.disks = std::move(orders);
+  SwarmView before;
+  store_.fill(&before);
+  if (before.state == view_.state) CO_TRY(co_await store_.write(state));
+  // The key is read first, as the copy in etcd needs it.
+  (void)co_await store_.poll(false);
+  SwarmView after;
+  store_.fill(&after);
+  if (after.state != state) co_return Failure{"the swarm's state has changed meanwhile, or can't be read"};
+  view_.state = std::move(state);
+  co_return co_await store_.publish();
+}
+
+Task<DiskAnswers> SwarmAgent::ask(std::set<std::string> instances) {
+  if (!peers_) co_return DiskAnswers();
+  std::vector<SwarmPeer> listed = view_.peers;
+  std::erase_if(listed, [&](const SwarmPeer& each) { return !instances.contains(each.instance); });
+  co_return co_await peers_->ask_for_disks(std::move(listed));
 }
 
 Task<void> SwarmAgent::perform(SwarmStep step) {

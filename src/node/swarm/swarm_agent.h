@@ -12,6 +12,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "node/runtime/warn_once.h"
+#include "node/swarm/disk_nodes.h"
 #include "node/swarm/swarm.h"
 #include "node/swarm/swarm_peers.h"
 #include "node/swarm/swarm_store.h"
@@ -39,7 +40,7 @@ class SwarmEngine {
   virtual Status<> write_record(const SwarmRecord& record) = 0;  // syncs before it returns
 };
 
-class SwarmAgent {
+class SwarmAgent final : public DiskNodes {
  public:
   struct Parts {
     Loop& loop;
@@ -66,6 +67,10 @@ class SwarmAgent {
 
   // Sets whether this node is about to terminate or reboot.
   void leave_for(Leaving why) { leaving_ = why; }
+
+  // Only Parts::applications may call these two.
+  Task<Status<>> order(DiskOrders orders) override;
+  Task<DiskAnswers> ask(std::set<std::string> instances) override;
 
   SwarmStatus status() const { return {.membership = membership_, .leaving = leaving_, .has_secret_variables = true}; }
   const SwarmView& view() const { return view_; }      // the last complete poll

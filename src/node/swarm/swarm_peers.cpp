@@ -59,6 +59,7 @@ SwarmPeer take_own(SwarmView* view) {
 // Sets the status that a node reports. A termination that AWS has announced stays.
 void set_reported_status(const SwarmStatus& status, SwarmPeer* peer) {
   peer->membership = status.membership;
+  peer->disk = status.disk;
   if (peer->leaving == Leaving::kNo) peer->leaving = status.leaving;
 }
 
@@ -101,6 +102,17 @@ Task<void> SwarmPeers::ask_all(std::vector<SwarmPeer*> peers) {
     co_await read_registry();
     if (const SwarmPeer* entry = registered(peer->instance)) set_reported_status(*entry, peer);
   }
+}
+
+Task<DiskAnswers> SwarmPeers::ask_for_disks(std::vector<SwarmPeer> peers) {
+  std::vector<SwarmPeer*> asked;
+  asked.reserve(peers.size());
+  for (SwarmPeer& each : peers) asked.push_back(&each);
+  co_await ask_all(std::move(asked));
+  DiskAnswers answers;
+  for (const SwarmPeer& each : peers)
+    if (each.contact == Contact::kDirect && each.disk) answers[each.instance] = *each.disk;
+  co_return answers;
 }
 
 Task<bool> SwarmPeers::list(SwarmStatus mine, bool confirm, SwarmView* view) {

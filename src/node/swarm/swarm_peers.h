@@ -11,6 +11,7 @@
 
 #include "base/loop.h"
 #include "node/etcd/cluster_groups.h"
+#include "node/swarm/disk_nodes.h"
 #include "node/swarm/swarm_registry.h"
 
 namespace terrace::node {
@@ -27,6 +28,7 @@ class SwarmPeers {
   Task<void> complete(SwarmView* view);
   // Lists the groups while a manager is missing from them. Runs apart from the polls, which Docker can block.
   Task<void> poll_absences(std::string me);
+  Task<DiskAnswers> ask_for_disks(std::vector<SwarmPeer> peers);
 
  private:
   Task<void> read_registry();
