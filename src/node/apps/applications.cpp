@@ -25,8 +25,10 @@ Applications::Applications(const Parts& parts)
       has_repository_(!parts.settings.apps.empty()),
       repository_(parts.files, parts.clock, parts.store, desired_, join_path(parts.root, "var/lib/apps"),
                   parts.settings, stacks_.settings()),
+      ec2_(parts.client),
+      disks_(disk_keeper(parts)),
       volumes_({parts.clock, parts.store, *parts.groups, parts.docker, observed_, [this] { return data_.backups(); },
-                parts.log}),
+                parts.log, disks_ ? &*disks_ : nullptr}),
       deployer_(parts.clock, tasks_,
                 {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
                  observed_, volumes_.ledger(), std::bind_front(&VolumeKeeper::place, &volumes_), stacks_.settings(),
@@ -64,6 +66,14 @@ Applications::Applications(const Parts& parts)
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
       warnings_(parts.log) {}
 
+std::optional<DiskKeeper> Applications::disk_keeper(const Parts& parts) {
+  if (parts.disk_nodes == nullptr) return std::nullopt;
+  return std::make_optional<DiskKeeper>(DiskKeeper::Parts{
+      parts.store, *parts.groups, ec2_, *parts.disk_nodes, [this] { return volumes_.view(); },
+      [this]() -> const VolumeLedger& { return volumes_.ledger(); },
+      [this]() -> const DataBook& { return data_.book(); }, [this] { return stacks_.settings().disks; }, parts.log});
+}
+
 Task<bool> Applications::run_stage(const char* subject, Task<Status<>> stage) {
   const Status<> done = co_await catch_exceptions(std::move(stage));
   warnings_.check(subject, done);
@@ -83,6 +93,7 @@ Task<void> Applications::reconcile() {
   warnings_.check("reading the desired state", reloaded);
   if (reloaded.ok() && *reloaded) {  // requests for logs and runs, and logins, also change the notification
     inbox_.expect_requests();
+    if (disks_) disks_->expect_requests();
     databases_.expect_requests();
     logs_.start();
     output_.start();
@@ -108,8 +119,7 @@ Task<void> Applications::reconcile() {
   rebalancer_.observe();
   routes_.observe();
   co_await run_stage("checking Docker's gossip", gossip_.observe());
-  const DataBook* jobs = data_.is_loaded() ? &data_.book() : nullptr;
-  if (has_records_) co_await run_reading_stage("recording the volumes", volumes_.observe(jobs));
+  if (has_records_) co_await keep_volumes();
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     desired_.catch_up(observed_);
     if (reloaded.ok() && *reloaded) co_await record_history();  // a new change may not outlast this pass
@@ -119,6 +129,13 @@ Task<void> Applications::reconcile() {
     co_return;  // the next pass may know everything
   }
   co_await run_stage("publishing the applications' state", publish());
+}
+
+// The disks come first, so that the ledger follows an arrival in the same pass.
+Task<void> Applications::keep_volumes() {
+  if (disks_ && volumes_.is_loaded()) co_await run_stage("keeping the data disks", disks_->reconcile());
+  const DataBook* jobs = data_.is_loaded() ? &data_.book() : nullptr;
+  co_await run_reading_stage("recording the volumes", volumes_.observe(jobs));
 }
 
 Task<void> Applications::record_history() {
@@ -216,6 +233,7 @@ void Applications::add_unreadable(AppsReport& report) const {
   if (is_blocked && !errors.empty()) report.blocked = report.problems.back().message;
   if (observed_.has_records_in_bucket() && !observed_.records().empty()) report.objects.insert(kAppRecords.key);
   if (volumes_.has_stored_ledger() && !volumes_.ledger().copies.empty()) report.objects.insert(kVolumeLedger.key);
+  if (disks_ && disks_->has_stored_book() && !disks_->book().disks.empty()) report.objects.insert(kDiskBook.key);
   if (runs_.has_stored_book()) report.objects.insert(kRunBook.key);
 }
 

@@ -1,6 +1,7 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
-// announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps tasks with
-// their volumes, rebalances, scales the workers, deletes old images, and publishes the history and the status.
+// announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps disks, keeps
+// tasks with their volumes, rebalances, scales the workers, deletes old images, and publishes the history and the
+// status.
 #pragma once
 
 #include <functional>
@@ -9,6 +10,7 @@
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/deploy/deployer.h"
 #include "node/apps/deploy/repository_sync.h"
+#include "node/apps/disks/ec2_disks.h"
 #include "node/apps/history/history_keeper.h"
 #include "node/apps/image_expiry.h"
 #include "node/apps/inbox/inbox.h"
@@ -76,6 +78,8 @@ class Applications {
   Task<bool> run_stage(const char* subject, Task<Status<>> stage);
   // The same for a stage that reads a record. An error that needs an operator goes into the report.
   Task<bool> run_reading_stage(const char* subject, Task<Status<>> stage);
+  std::optional<DiskKeeper> disk_keeper(const Parts& parts);
+  Task<void> keep_volumes();
   Task<void> change_applications(bool was_busy);
   Task<void> record_history();
   void add_unreadable(AppsReport& report) const;
@@ -98,6 +102,8 @@ class Applications {
   HistoryKeeper history_;
   bool has_repository_;
   RepositorySync repository_;
+  Ec2Disks ec2_;
+  std::optional<DiskKeeper> disks_;
   VolumeKeeper volumes_;
   Deployer deployer_;
   LoginUpdater logins_;

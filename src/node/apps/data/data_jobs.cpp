@@ -390,7 +390,7 @@ Result<bool> may_run(const DataView& view, const DataJob& job) {
   const StepRules::IfFailed rule = rules_of(job.step()).if_failed;
   const bool ends_short_wait =
       (rule == StepRules::kWarn || can_end_outage(job)) && (waited >= kShortNodeWaitSeconds || reach.node == nullptr);
-  const bool is_urgent = (is_move(job) && job.holds) || ends_short_wait || rule == StepRules::kSkip;
+  const bool is_urgent = (is_move(job) && job.holds) || ends_short_wait || rule == StepRules::kSkip || reach.is_away();
   if (!is_urgent && (waited < kNodeWaitSeconds || (must_be_finished(job) && reach.node != nullptr))) return false;
   return Failure{fmt::format("the node is {}", reach.node == nullptr ? "gone" : "not ready")};
 }

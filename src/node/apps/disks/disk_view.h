@@ -58,7 +58,6 @@ struct DiskCall {
   std::string snapshot = {};
   std::string zone = {};
   std::string token = {};
-  std::string role = {};  // for the tags of what it creates
 };
 
 class DiskCloud {

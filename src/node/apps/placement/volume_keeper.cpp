@@ -6,6 +6,7 @@
 
 #include "base/age.h"
 #include "node/apps/tasks/service_update.h"
+#include "node/apps/volumes/disk_places.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/volume_warnings.h"
@@ -20,7 +21,9 @@ VolumeView VolumeKeeper::view() const {
           observed.records(),
           observed.reports(),
           gone_,
-          parts_.backups()};
+          parts_.backups(),
+          {},
+          parts_.disks == nullptr ? nullptr : &parts_.disks->book()};
 }
 
 // Without a listing no further instance counts as gone.
@@ -39,6 +42,7 @@ Task<Status<>> VolumeKeeper::observe(const DataBook* book) {
   const Status<> loaded = co_await stored_.load();
   if (!loaded.ok() && loaded.error().code == Error::kDamaged) is_loaded_ = false;
   if (!loaded.ok()) co_return loaded;
+  if (parts_.disks != nullptr) CO_TRY(co_await parts_.disks->load());
   const auto known = [this] {
     return take_over_homes(has_stored_ledger() ? ledger() : ledger_from_holds(parts_.observed.docker()));
   };
@@ -60,7 +64,9 @@ Task<Status<>> VolumeKeeper::store(VolumeLedger next) {
   next.homes = homes_of(next);
   if (next == ledger()) co_return Status<>();
   is_writing_ = true;
-  const Status<> written = co_await catch_exceptions(stored_.update(std::move(next)));
+  Status<> written;
+  if (parts_.disks != nullptr) written = co_await catch_exceptions(parts_.disks->keep_for(next));
+  if (written.ok()) written = co_await catch_exceptions(stored_.update(std::move(next)));
   is_writing_ = false;
   co_return written;
 }
@@ -153,6 +159,7 @@ void VolumeKeeper::add_to(AppsReport& report) const {
 }
 
 WorkerShortage VolumeKeeper::shortage() const {
+  if (parts_.disks != nullptr && !parts_.disks->shortage().empty()) return {1, parts_.disks->shortage()};
   for (const auto& [app, obstacles] : obstacles_) {
     for (const Obstacle& each : obstacles) {
       if (each.fits_new_worker && !each.may_pass) return {1, each.why};
@@ -169,6 +176,9 @@ Task<Result<NodeVolumes>> VolumeKeeper::read_all_volumes() {
   NodeVolumes volumes = volumes_by_instance(stored->value.value_or(ledger()), parts_.observed.docker());
   RepairRecord record = repairs->value.value_or(RepairRecord());
   for (auto& [instance, names] : record.volumes) volumes[instance].merge(names);
+  for (const SwarmNode& node : parts_.observed.docker().nodes) {
+    if (awaits_disk(view(), node, false)) volumes.try_emplace(node.instance);
+  }
   co_return volumes;
 }
 

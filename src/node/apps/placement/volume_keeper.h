@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "node/apps/disks/disk_keeper.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/capacity.h"
 #include "node/apps/volumes/ledger.h"
@@ -25,6 +26,7 @@ class VolumeKeeper {
     const ObservedState& observed;
     std::function<const AppBackups*()> backups;  // returns VolumeView::backups
     Log& log;
+    DiskKeeper* disks = nullptr;  // without it, no disk outlives its node
   };
   explicit VolumeKeeper(Parts parts) : parts_(std::move(parts)) {}
 

@@ -6,6 +6,7 @@
 
 #include "app/volumes/copies.h"
 #include "base/age.h"
+#include "node/apps/volumes/disk_places.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/known_data.h"
 
@@ -61,7 +62,7 @@ PlacedVolumes follow_tasks(const VolumeView& view, VolumeLedger& ledger) {
     const Service* service = services[task.service_id];
     const VolumeUser* user = service == nullptr ? nullptr : find_user(users[service->app], service->name);
     if (user != nullptr && task.should_run() && task.spec.volumes == service->task.volumes &&
-        !view.reach(place).is_gone())
+        view.reach(place).node != nullptr && !has_given_disk_away(view, place))
       note_stray_task(view, *user, place, label_number(service->labels, kHeldLabel) > 0, ledger);
   }
   for (VolumeCopy& copy : ledger.copies) {
@@ -123,8 +124,9 @@ void compare_inventories(const VolumeView& view, PlacedVolumes open, VolumeLedge
   }
   for (const auto& [instance, report] : view.reports) {
     const Place place(instance);
-    if (!report.inventory || !view.reach(place).is_ready() || !view.policy.keep_unused_copies) continue;
-    for (const auto& [name, real] : *report.inventory) {
+    if (view.inventory_of(place) == nullptr || !view.reach(place).is_ready() || !view.policy.keep_unused_copies)
+      continue;
+    for (const auto& [name, real] : *view.inventory_of(place)) {
       if (real.is_empty || known[place].contains(name) || disposable.contains(name)) continue;
       if (ledger.copies.size() < kMaxFoundCopies)
         ledger.copies.push_back({.app = real.app, .name = name, .place = place, .is_found = true});
@@ -138,8 +140,10 @@ void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
   });
   for (VolumeCopy& copy : ledger.copies) {
     const Reach reach = view.reach(copy.place);
-    // An instance may only have been missing from its group.
+    // An instance may only have been missing from its group. A leader of 0.4.0 knows no kept disks.
     if (copy.is_lost() && !copy.is_missing && reach.is_ready()) copy.state = CopyState::kUnused;
+    if (copy.is_lost() && !copy.is_missing && reach.is_away() && !is_outside_disk(view, copy))
+      copy.state = CopyState::kUnused;
     if (!reach.is_gone()) continue;
     copy.state = CopyState::kLost;
     copy.is_missing = false;
@@ -234,6 +238,7 @@ std::vector<Obstacle> settle_app(const VolumeView& view, const std::string& app,
 }
 
 Obstacles update_ledger(const VolumeView& view, const DataBook* book, VolumeLedger& ledger) {
+  follow_disks(view, ledger);
   std::set<std::string> apps;
   for (VolumeCopy& copy : ledger.copies) {
     apps.insert(copy.app);

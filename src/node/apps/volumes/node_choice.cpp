@@ -10,6 +10,7 @@
 #include "app/volumes/copies.h"
 #include "docker/placement.h"
 #include "node/apps/tasks/capacity.h"
+#include "node/apps/volumes/disk_places.h"
 
 namespace terrace::node {
 
@@ -113,21 +114,24 @@ Result<Place, NoNode> choose_node(const VolumeView& view, const VolumeLedger& le
   std::set<std::tuple<bool, bool, bool, size_t, int64_t, Place>> choices;
   std::vector<std::string> reasons;
   NoNode none;
+  const std::set<Place> taken = places_with_copies(view, ledger);
   for (const SwarmNode& node : view.docker.nodes) {
     const std::string& instance = node.instance;
     const Place place(instance);
-    if (instance.empty() || node.role == "etcd" || view.reach(place).is_gone()) continue;
+    if (instance.empty() || node.role == "etcd" || view.reach(place).node == nullptr) continue;
     if (!need.only.empty() && instance != need.only) continue;
     const std::optional<Space> disk = disk_of(view, instance);
     const std::string why = misfit(node, need, use[instance], disk);
-    if (why.empty() && node.is_schedulable()) {
+    const bool is_reserved = awaits_disk(view, node, taken.contains(place));
+    if (why.empty() && node.is_schedulable() && view.reach(place).is_ready() && !is_reserved) {
       const uint64_t free = disk ? free_bytes(*disk) - need.bytes : 0;
       choices.emplace(need.avoided.contains(instance), node.role != "worker", disk && free < disk->size / 5,
                       copies[place], -static_cast<int64_t>(free), place);
       continue;
     }
     none.may_pass = none.may_pass || why.empty();
-    if (reasons.size() < kMaxNodesNamed) reasons.push_back(instance + " " + (why.empty() ? "is not ready" : why));
+    const char* wait = is_reserved ? "is reserved for the disk of another node" : "is not ready";
+    if (reasons.size() < kMaxNodesNamed) reasons.push_back(instance + " " + (why.empty() ? wait : why));
   }
   if (!choices.empty()) return std::get<Place>(*choices.begin());
   if (reasons.empty())

@@ -19,13 +19,28 @@ const SwarmNode* listed_node(const DockerView& docker, const std::string& instan
   return found;
 }
 
+// Returns whether a node has been told to give up the disk that the ledger means by its name.
+bool changes_disks(const DiskBook* disks, const std::string& instance) {
+  if (disks == nullptr || !disks->orders.contains(instance)) return false;
+  const KeptDisk* disk = disks->disk_of(Place(instance));
+  return disk == nullptr || disk->volume != disks->orders.at(instance).volume;
+}
+
 }  // namespace
 
-Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone) {
+Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone, const DiskBook* disks) {
   const std::string& instance = place.name;
+  const KeptDisk* disk = disks == nullptr ? nullptr : disks->disk_of(place);
+  if (disk != nullptr && disk->state == DiskState::kLost) return {Reach::kNoneForGood, instance, nullptr};
+  // The old node of a roll keeps its disk until it is told to release it, and may get it back.
+  if (disk != nullptr && disk->is_protected &&
+      (gone.contains(instance) || (disk->is_away() && disk->move.request.empty())))
+    return {Reach::kAway, instance, nullptr};
   if (gone.contains(instance)) return {Reach::kNoneForGood, instance, nullptr};
   const SwarmNode* node = listed_node(docker, instance);
-  return {node != nullptr && node->is_schedulable() ? Reach::kOneNode : Reach::kNoneForNow, instance, node};
+  return {node != nullptr && node->is_schedulable() && !changes_disks(disks, instance) ? Reach::kOneNode
+                                                                                       : Reach::kNoneForNow,
+          instance, node};
 }
 
 bool VolumeView::is_deployed(const std::string& app) const {
@@ -55,7 +70,10 @@ const SwarmNode* VolumeView::node_of(const std::string& instance) const {
 
 const VolumeInventory* VolumeView::inventory_of(const Place& place) const {
   const auto report = reports.find(reach(place).instance);
-  if (report == reports.end()) return nullptr;
+  if (report == reports.end() || changes_disks(disks, place.name)) return nullptr;
+  if (disks != nullptr && disks->orders.contains(place.name) &&
+      report->second.disk != disks->orders.at(place.name).volume)
+    return nullptr;
   const std::optional<VolumeInventory>& inventory = report->second.inventory;
   return inventory ? &*inventory : nullptr;
 }

@@ -12,6 +12,7 @@
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/tasks/worker_report.h"
 #include "records/backups.h"
+#include "records/disks.h"
 
 namespace terrace::node {
 
@@ -20,6 +21,7 @@ struct Reach {
   enum Kind : uint8_t {
     kOneNode,      // which takes tasks
     kNoneForNow,   // also if that is all that is known
+    kAway,         // its disk has left its node, or soon will, and goes to another
     kNoneForGood,  // its data is lost
   };
   Kind kind;
@@ -27,11 +29,13 @@ struct Reach {
   const SwarmNode* node;  // of that instance, in whatever state; null if the swarm has none, and if it is gone
 
   bool is_ready() const { return kind == kOneNode; }
+  bool is_away() const { return kind == kAway; }
   bool is_gone() const { return kind == kNoneForGood; }
 };
 
 // `gone` are the instances that will not return.
-Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone = {});
+Reach reach_of(const Place& place, const DockerView& docker, const std::set<std::string>& gone = {},
+               const DiskBook* disks = nullptr);
 
 struct VolumeView {
   int64_t now;  // seconds since 1970
@@ -41,13 +45,15 @@ struct VolumeView {
   const std::set<std::string>& gone;  // the instances that will not return
   const AppBackups* backups;          // null while they are unknown
   VolumePolicy policy = {};
+  const DiskBook* disks = nullptr;  // without it, no disk outlives its node
 
   bool is_deployed(const std::string& app) const;
   bool is_settled(const std::string& app) const;  // no deploy or removal is going on
   std::string request_of(const std::string& app) const;
   std::vector<const Service*> services_of(const std::string& app) const;
 
-  Reach reach(const Place& place) const { return reach_of(place, docker, gone); }
+  Reach reach(const Place& place) const { return reach_of(place, docker, gone, disks); }
+  const KeptDisk* disk_of(const Place& place) const { return disks == nullptr ? nullptr : disks->disk_of(place); }
   // Returns null if the swarm has no such node.
   const SwarmNode* node_of(const std::string& instance) const;
   // Returns null unless a node reports the volumes of that place.

@@ -56,11 +56,16 @@ void explain_copies(ServiceView& service, const VolumeUser& user, const VolumeVi
       if (!waits || !copy->services.contains(user.name)) continue;
       if (copy->is_lost()) {
         service.why = fmt::format("waiting for {}, which was on {} and is lost", volume, copy->place.name);
+      } else if (view.reach(copy->place).is_away() ||
+                 (view.disks != nullptr && view.disks->is_in_handover(copy->place.name))) {
+        service.why = fmt::format("waiting for the disk of {}, which has {} and goes to another node", copy->place.name,
+                                  fmt::join(user.volumes, ", "));
       } else if (!view.reach(copy->place).is_ready()) {
-        service.why = fmt::format(
-            "waiting for the node {0}, which has {1}. To give up that node and its data, run "
-            "\"terrace autorepair replace {0}\"",
-            view.reach(copy->place).instance, fmt::join(user.volumes, ", "));
+        const bool is_safe = view.disks != nullptr && view.disks->at_risk(copy->place.name, user.volumes).empty();
+        service.why =
+            fmt::format("waiting for the node {0}, which has {1}. To {2}, run \"terrace autorepair replace {0}\"",
+                        view.reach(copy->place).instance, fmt::join(user.volumes, ", "),
+                        is_safe ? "bring its disk to a new node" : "give up that node and its data");
       }
     }
   }
