@@ -19,6 +19,8 @@ from .moto_more import publish_image
 from .public_dns import PUBLIC_DNS
 from .registry_tokens import RegistryTokens
 from .running_nodes import RunningNodes
+from .spot_shares import SpotShares
+from .volumes import Volumes
 
 
 class Controls:
@@ -26,6 +28,7 @@ class Controls:
         self.account, self.late = account, late
         self.launches, self.refreshes, self.consoles = Launches(account), InstanceRefreshes(), Consoles(nodes)
         self.nodes, self.health, self.alarms = RunningNodes(), HealthChecks(), Alarms()
+        self.shares, self.volumes = SpotShares(self.launches), Volumes(nodes)
         self.balancers = LoadBalancers(nodes) if nodes else None
         self.folder = nodes.parent if nodes else None
         self.databases: Databases | None = None
@@ -35,6 +38,8 @@ class Controls:
         self.alarms.install()
         self.health.install()
         self.launches.install()
+        self.shares.install()
+        self.volumes.install()
         self.refreshes.install()
         self.consoles.install()
 
@@ -53,7 +58,12 @@ class Controls:
             "/console": self.set_console,
             "/groups": self.launches.list_groups,
             "/status-check": self.health.set_status_check,
-            "/spread-launches": lambda _: setattr(self.launches, "spreads", True),
+            "/seed-zones": lambda seed: setattr(self.launches.zones, "seed", seed),
+            "/next-zone": self.launches.zones.force,
+            "/full-zones": lambda zones: setattr(self.launches.zones, "full", set(zones.split())),
+            "/disks": self.volumes.list_disks,
+            "/snapshot-seconds": lambda seconds: setattr(self.volumes, "snapshot_seconds", float(seconds)),
+            "/stick-shutdowns": lambda instances: setattr(self.volumes, "stuck", set(instances.split())),
             "/publish-image": publish_image,
             "/watch-nodes": self.nodes.watch,
             "/evaluate-alarms": self.alarms.evaluate,
@@ -82,10 +92,12 @@ class Controls:
         self.consoles.written[instance] = base64.b64decode(output)
 
     def after_request(self) -> None:
-        """Lets Auto Scaling, the load balancers and the databases react to the changes of a request or a control."""
+        """Lets Auto Scaling, EBS, load balancers and databases react to the changes of a request or a control."""
         self.health.replace()
         self.launches.retry()
+        self.shares.replace()
         self.refreshes.advance()
+        self.volumes.advance()
         if self.balancers:
             self.balancers.after_request()
         if self.databases:

@@ -2,6 +2,7 @@
 
 A group terminates and replaces an instance that SetInstanceHealth has marked unhealthy. It waits for the end of the
 instance's grace period unless the request says otherwise, and while ReplaceUnhealthy or Terminate is suspended.
+A stopped instance is unhealthy at once, also within its grace period.
 https://docs.aws.amazon.com/autoscaling/ec2/userguide/set-up-a-custom-health-check.html"""
 
 import datetime
@@ -13,9 +14,10 @@ from moto.autoscaling.responses import AutoScalingResponse
 from moto.core import DEFAULT_ACCOUNT_ID
 from moto.core.responses import EmptyResult
 from moto.core.utils import utcnow
+from moto.ec2.models.instances import Instance
 
 from .launches import exists
-from .patching import operation_of
+from .patching import around, operation_of
 
 
 def state_of(instance: str) -> Any:
@@ -55,6 +57,13 @@ class HealthChecks:
                 group.autoscaling_backend.terminate_instance(state.instance_id, False)
 
     def install(self) -> None:
+        @around(Instance, "stop")
+        def unhealthy_at_once(stop: Any, instance: Any) -> Any:
+            state = state_of(instance.id)
+            if state and state.lifecycle_state == "InService":
+                state.health_status, self.due[state] = "Unhealthy", utcnow()
+            return stop(instance)
+
         @operation_of(AutoScalingResponse)
         def set_instance_health(response: Any) -> Any:
             instance, status = response._get_param("InstanceId"), response._get_param("HealthStatus")

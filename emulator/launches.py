@@ -5,12 +5,11 @@ them, the group records another failed activity after every few DescribeAutoScal
 first launch always fails. It is retried after those requests, or once a client has read the failed activity."""
 
 import collections
-import contextlib
 import dataclasses
 import datetime
 import json
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any
 
 from moto.autoscaling.models import FakeAutoScalingGroup, InstanceState, autoscaling_backends
@@ -24,6 +23,7 @@ from moto.iam.models import iam_backends
 from .account import Account
 from .organization import UNUSABLE_KEY
 from .patching import around, operation_of
+from .zones import Zones
 
 POLLS_BETWEEN_RETRIES = 5
 ACTIVITIES_KEPT = 100
@@ -69,20 +69,6 @@ def summary_of(state: Any) -> dict[str, Any]:
     }
 
 
-@contextlib.contextmanager
-def only_emptiest_subnet(group: Any) -> Iterator[None]:
-    """Leaves a group only the subnet that has the fewest of its instances, and of those the first by zone."""
-    before = group.vpc_zone_identifier, group.availability_zones
-    used = [state.instance.subnet_id for state in group.instance_states]
-    subnets = map(group.ec2_backend.get_subnet, group.vpc_zone_identifier.split(","))
-    subnet = min(subnets, key=lambda one: (used.count(one.id), one.availability_zone))
-    group.vpc_zone_identifier, group.availability_zones = subnet.id, [subnet.availability_zone]
-    try:
-        yield
-    finally:
-        group.vpc_zone_identifier, group.availability_zones = before
-
-
 @dataclasses.dataclass
 class Retry:
     polls_left: int = POLLS_BETWEEN_RETRIES
@@ -93,7 +79,7 @@ class Launches:
     def __init__(self, account: Account) -> None:
         self.account = account
         self.failure: str | None = None  # every launch fails with this message
-        self.spreads = False  # else all instances are in the first subnet, as in moto
+        self.zones = Zones()
         self.retries: dict[Any, Retry] = {}  # by group
         self.activities: dict[Any, collections.deque[dict[str, Any]]] = collections.defaultdict(
             lambda: collections.deque(maxlen=ACTIVITIES_KEPT)
@@ -105,6 +91,8 @@ class Launches:
             return self.failure
         if self.account.organization.disk_key:
             return UNUSABLE_KEY
+        if shortage := self.zones.shortage(group, instance_type_of(group)):
+            return shortage
         found = self.account.launch_error(group.ec2_backend, instance_type_of(group), count)
         return found and (
             f"Could not launch On-Demand Instances. {found[0]} - {found[1]} Launching EC2 instance failed."
@@ -177,11 +165,8 @@ class Launches:
         @around(FakeAutoScalingGroup, "replace_autoscaling_group_instances")
         def if_ec2_accepts(replace: Any, group: Any, count: int, tags: dict[str, str]) -> None:
             def start(allowed: int) -> None:
-                if not self.spreads:
-                    replace(group, allowed, tags)
-                    return
                 for _ in range(allowed):
-                    with only_emptiest_subnet(group):
+                    with self.zones.only_next_subnet(group):
                         replace(group, 1, tags)
 
             self.launch(group, count, start)

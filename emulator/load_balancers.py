@@ -22,6 +22,7 @@ from moto.elbv2.models import FakeTargetGroup, elbv2_backends
 
 from .lab_certificates import Authority
 from .patching import around
+from .volumes import has_ended
 
 SLOTS = 64
 UNUSED_SLOTS = {f"slot{number + 1}": {"status": "MAINT", "scur": "0"} for number in range(SLOTS)}
@@ -71,7 +72,7 @@ def deregister_terminated(region: str, group: Any) -> None:
     """moto keeps the targets that an Auto Scaling group has terminated."""
     ec2 = ec2_backends[DEFAULT_ACCOUNT_ID][region]
     instances = [each for each in group.targets if each.startswith("i-")]
-    group.deregister_terminated_instances([each for each in instances if ec2.get_instance(each).state == "terminated"])
+    group.deregister_terminated_instances([each for each in instances if has_ended(ec2.get_instance(each))])
 
 
 class Balancer:

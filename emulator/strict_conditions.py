@@ -11,6 +11,7 @@ from moto.core import DEFAULT_ACCOUNT_ID
 from moto.ec2.models.instance_types import INSTANCE_TYPES
 
 from .calls import objects
+from .volumes import has_ended
 
 GLOBAL = ("iam", "route53", "s3")
 
@@ -143,7 +144,7 @@ def interfaces(call):
     return [
         one
         for one in ec2.enis.values()
-        if one.id not in gone and (not one.instance or one.instance.state != "terminated")
+        if one.id not in gone and (not one.instance or not has_ended(one.instance))
     ]
 
 
@@ -154,7 +155,7 @@ def users_of_group(call, group):
     yield from (
         one.id
         for one in ec2.all_instances()
-        if one.state != "terminated" and group in [each.id for each in one.security_groups]
+        if not has_ended(one) and group in [each.id for each in one.security_groups]
     )
     yield from (
         one.id for one in ec2.vpc_end_points.values() if one.state != "deleted" and group in one.security_group_ids
@@ -351,7 +352,7 @@ def subnet_in_use(call):
     subnet = call.asked["SubnetId"]
     ec2 = aws(call, "ec2")
     used = [one.subnet.id for one in interfaces(call)]
-    used += [one.subnet_id for one in ec2.all_instances() if one.state != "terminated"]
+    used += [one.subnet_id for one in ec2.all_instances() if not has_ended(one)]
     used += [each for one in aws(call, "elb").load_balancers.values() for each in one.subnets]
     used += [one.subnet_id for one in aws(call, "efs").mount_targets_by_id.values()]
     used += [each for one in aws(call, "rds").databases.values() for each in subnets_of_database(one)]

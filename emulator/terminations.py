@@ -18,6 +18,7 @@ from moto.autoscaling.responses import AutoScalingResponse
 from moto.core.responses import EmptyResult
 
 from .patching import around, operation_of
+from .volumes import has_ended
 
 
 def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
@@ -31,7 +32,7 @@ def list_nodes_until_they_end(nodes: pathlib.Path) -> None:
             state
             for state in listed[group]
             if state not in group.instance_states
-            and state.instance.state == "terminated"
+            and has_ended(state.instance)
             and (nodes / state.instance_id / "exists").exists()
         ]
         for state in leaving:

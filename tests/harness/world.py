@@ -145,9 +145,21 @@ class Moto:
         """GetConsoleOutput returns these bytes."""
         ask(self.port, "/console", self.host, instance_id.encode() + b"=" + base64.b64encode(output))
 
-    def spread_launches(self):
-        """From now on a group launches each instance in its emptiest subnet."""
-        ask(self.port, "/spread-launches", self.host)
+    def set_next_zone(self, group, zone):
+        """The group's next launch is in this zone, if the group has it and it has capacity."""
+        ask(self.port, f"/next-zone?{group}={zone}", self.host)
+
+    def set_full_zones(self, *zones):
+        """Only these zones have no capacity."""
+        ask(self.port, "/full-zones", self.host, " ".join(zones).encode())
+
+    def set_snapshot_seconds(self, seconds):
+        """A snapshot is pending for so long, also one that has begun."""
+        ask(self.port, f"/snapshot-seconds?{seconds}", self.host)
+
+    def stick_shutdowns(self, *instances):
+        """Only these instances stay shutting-down when they are terminated, and keep their volumes."""
+        ask(self.port, "/stick-shutdowns", self.host, " ".join(instances).encode())
 
     def publish_image(self, name):
         """Adds a newer image of Flatcar, and returns its id."""

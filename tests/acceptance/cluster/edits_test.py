@@ -218,7 +218,6 @@ class NodesTest(EditCase):
 
     def test_a_refusal_names_the_edited_variable_and_not_the_others(self):
         self.cluster.set("etcd_size", "3")
-        self.moto.spread_launches()
         self.terrace("up", "-auto-approve", "etcd")
         self.cluster.set("zone_count", "1")
         self.cluster.set("tags", '{ Owner = "ada" }')

@@ -14,7 +14,6 @@ class Large(unittest.TestCase):
         large = large_cluster.LargeCluster(WORKERS, 'zone_count = 4\ntopology = "private"\n')
         self.addCleanup(large.close)
         terrace = large.terrace
-        large.moto.spread_launches()  # else the fourth zone has no node, and may go
         large.up()
         workers = {node["id"] for node in large.nodes if node["role"] == "worker"}
         self.assertEqual(len({node["private_address"] for node in large.nodes}), WORKERS + 1)

@@ -71,7 +71,6 @@ class Running:
 
     def __init__(self) -> None:
         self.moto = world.Moto()
-        self.moto.spread_launches()
         self.certificate = self.create_earlier_objects()
         self.cluster = cluster.Cluster(self.moto.endpoint, stacks=cluster.ALL)
         for name, value in RUNNING.items():
