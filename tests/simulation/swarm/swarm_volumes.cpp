@@ -102,6 +102,7 @@ void VolumeWorld::place(const Raft& raft, const std::vector<docker::SwarmNode>& 
   say("db starts on " + machine->id);
   if (is_recorded_ && data_->alive && !data_->is_departing)
     violated("db starts on an empty volume, although " + data_->id + " has its data");
+  if (!std::exchange(may_start_empty_, false) && is_recorded_) violated("db starts on an empty volume, unasked");
   losses_ += is_recorded_ ? 1 : 0;
   data_ = machine;
   is_recorded_ = false;
@@ -155,7 +156,15 @@ void VolumeWorld::record(const docker::DockerView& docker) {
   records["shop"].phase = AppPhase::kRunning;
   const app::AppBackups backups;
   const DataBook book;
-  node::update_ledger({whole_seconds(now()), docker, records, {}, gone, &backups}, &book, ledger_);
+  const node::WorkerReports reports;
+  const node::VolumeView view{whole_seconds(now()), docker, records, reports, gone, &backups};
+  node::Obstacles obstacles = node::update_ledger(view, &book, ledger_);
+  // An operator runs "volumes create" for whatever is lost.
+  for (const node::Obstacle& each : obstacles["shop"]) {
+    if (each.kind != node::Obstacle::kMissingData) continue;
+    may_start_empty_ = may_start_empty_ || each.volumes.contains("db");
+    node::place_groups(view, {"shop", app::users_in(docker.services, "shop"), each.volumes}, ledger_);
+  }
   ledger_.homes = node::homes_of(ledger_);
   const bool runs = std::ranges::any_of(docker.tasks, [&](const docker::SwarmTask& task) {
     return task.service_id == "db" && data_ != nullptr && machine_with(task.node_id) == data_;
@@ -198,11 +207,7 @@ Task<void> VolumeWorld::reconcile_applications(SwarmMachine& machine, bool becam
   if (leader_for(machine) != &machine || !aws_responds(machine)) co_return;
   Raft& raft = *machine.data->raft;
   const docker::DockerView docker = docker_view(raft);
-  const bool was_recorded = is_recorded_;
   record(docker);
-  if (is_recorded_ && !was_recorded && losses_ > 0 &&
-      app::own_copy(ledger_, "shop", "db", Place(data_->id))->loss.empty())
-    violated("db has lost its data, and nobody is told");
   deploy(raft, docker);
   rebalance(raft, docker);
   scale_in(docker);

@@ -44,6 +44,7 @@ class VolumeWorld final : public SwarmWorld {
   // The truth about the service "db".
   const SwarmMachine* data_ = nullptr;  // where its task last ran
   bool is_recorded_ = false;            // a leader has seen it there
+  bool may_start_empty_ = false;        // an operator has said so
   int scale_ins_ = 0;
   int losses_ = 0;
 };

@@ -49,10 +49,7 @@ void ModelLeader::store(VolumeLedger next) {
   for (const VolumeCopy& copy : ledger.copies) {
     if (copy.loss.empty() || !told_.insert(copy.loss).second) continue;
     scenario_.say("  warning: " + copy.loss);
-    const auto is_named = [&](const std::string& instance) {
-      return copy.loss.find(instance + ".") != std::string::npos;
-    };
-    if (std::ranges::any_of(swarm_.terminated, is_named)) judge_.excuse(copy.name);
+    if (copy.loss.find("after its move to the lost node") != std::string::npos) judge_.excuse(copy.name);
     if (copy.number > 1 && copy.loss.find("an earlier copy") != std::string::npos &&
         swarm_.disks.contains(copy.place.name))
       judge_.replace_further_copy(copy.name, swarm_.disks.at(copy.place.name)[copy.name]);

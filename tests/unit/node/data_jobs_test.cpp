@@ -429,6 +429,28 @@ TEST(DataJobs, NoBackupIsRecordedIfAllItsPartsFail) {
   EXPECT_THAT(world.backups["shop"], IsEmpty());
 }
 
+TEST(DataJobs, ANewVolumeWithFilesIsBackedUpWithinAnHour) {
+  DataWorld world(1);
+  world.stacks.backups.value().schedule = "0 0 1 7 *";
+  const auto backups_within = [&](int64_t seconds) {
+    return std::ranges::count(world.pass(seconds), DataJobKind::kBackup);
+  };
+  EXPECT_EQ(backups_within(kHour / 4), 0);
+  EXPECT_EQ(backups_within(3 * kHour / 4), 1);
+  EXPECT_EQ(backups_within(kDay), 0);
+  world.ledger.copies.push_back({.app = "shop", .name = "shop_new", .place = Place("i-a"), .born = world.now});
+  NodeVolume& added = world.reports["i-a"].inventory.emplace()["shop_new"];
+  added.is_empty = true;
+  EXPECT_EQ(backups_within(kDay), 0);
+  added.is_empty = false;
+  EXPECT_EQ(backups_within(kHour), 1);
+  EXPECT_EQ(backups_within(kDay), 0);
+
+  DataWorld off(1);
+  off.stacks.backups.value().schedule = "off";
+  EXPECT_THAT(off.pass(kDay), IsEmpty());
+}
+
 TEST(DataJobs, NoScheduleShortensTheHistory) {
   for (const char* schedule : {"@daily", "@hourly", "* 3 * * *", "*/30 * * * *", "0 9-17 * * *"}) {
     SCOPED_TRACE(schedule);

@@ -236,8 +236,8 @@ TEST_F(Ledger, APlaceIsOutOfReachForGoodOnlyOnceItsInstanceIsGone) {
   EXPECT_EQ(view().reach(Place("b")).node, &docker_.nodes.back()) << "it has joined again";
 }
 
-TEST_F(Ledger, ATaskWaitsForItsNodeUntilThatIsTerminated) {
-  add_old_service("db", {"a"});
+TEST_F(Ledger, ATaskWaitsForAFolderOutsideTheDataDiskUntilItsNodeIsTerminated) {
+  add_old_service("db", {"a"}, "/srv");
   docker_.nodes[0].state = SwarmNode::State::kDown;
   pass();
   EXPECT_THAT(allowed_nodes(), ElementsAre("a"));
@@ -248,11 +248,89 @@ TEST_F(Ledger, ATaskWaitsForItsNodeUntilThatIsTerminated) {
   EXPECT_EQ(pass().volume_loss, "");
 }
 
+class LostWithoutBackup : public Ledger, public testing::WithParamInterface<std::string> {
+ protected:
+  LostWithoutBackup() {
+    add_old_service("db", {"a"}, name_);
+    pass();
+    docker_.nodes[0].state = SwarmNode::State::kDown;
+    gone_ = {"a"};
+  }
+  std::string name_ = GetParam();
+};
+INSTANTIATE_TEST_SUITE_P(Ledger, LostWithoutBackup, testing::Values("data", "/opt/data/db"));
+
+TEST_P(LostWithoutBackup, ItsTasksWaitUntilTheOperatorCreatesIt) {
+  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps volumes create shop " + name_);
+  records_["shop"].request = "r2";
+  EXPECT_THAT(pass().warnings[warning_code::kVolumeLost], testing::HasSubstr("node a, and has no backup"));
+  EXPECT_THAT(allowed_nodes(), ElementsAre("a"));
+  EXPECT_FALSE(run_constraints(docker_, ledger_, docker_.services[0]).ok());
+  ledger_ = place_rollout(view(), ledger_, {"shop", users(), {name_}, true}, {}).value();
+  EXPECT_THAT(allowed_nodes(), ElementsAre("b"));
+}
+
+TEST_P(LostWithoutBackup, NeitherARemovalNorANewNameEndsTheWait) {
+  PlacementRequest request{"shop", users(), {}, true};
+  docker_.services.clear();
+  records_.clear();
+  pass();
+  EXPECT_THAT(place_rollout(view(), ledger_, request, {}).error().missing_volumes, ElementsAre(name_));
+  request.users[0].volumes = {request.users[0].mounts["/data"] = "other"};
+  EXPECT_THAT(place_rollout(view(), ledger_, request, {}).error().missing_volumes, ElementsAre("other"));
+}
+
+TEST_P(LostWithoutBackup, ACopyThatNoTaskHasHadIsReplaced) {
+  ledger_.copies.at(0).is_empty = true;
+  docker_.tasks.clear();
+  EXPECT_THAT(pass().warnings, IsEmpty());
+  EXPECT_THAT(allowed_nodes(), ElementsAre("b"));
+}
+
+TEST_P(LostWithoutBackup, AnotherVolumeOfItsServiceIsRestoredFirst) {
+  Json spec = docker_.services[0].spec;
+  spec["TaskTemplate"]["ContainerSpec"]["Mounts"][1] = {{"Type", "volume"}, {"Source", "saved"}, {"Target", "/s"}};
+  docker_.services = {parse_service_spec(spec)};
+  ledger_.copies.push_back({"shop", "saved", Place("a"), CopyState::kInUse, copy_id("saved", "a"), 1, "", {{"db", 1}}});
+  ledger_.homes = homes_of(ledger_);
+  add_old_backup({"a"});
+  backups_["shop"][0].parts[0].volumes = {"saved"};
+  pass();
+  DataJob job{"1", {.kind = DataJobKind::kRestore, .app = "shop", .source = backups_["shop"][0], .skips_backup = true}};
+  job.steps = plan_restore(view(), job.request).value();
+  job.next = std::ranges::find(job.steps, DataStep::kSwitch, &DataStep::kind) - job.steps.begin();
+  ledger_ = ledger_after_step(view(), job);
+  ledger_.homes = homes_of(ledger_);
+  EXPECT_EQ(pass().commands[warning_code::kVolumeLost], "terrace apps volumes create shop " + name_);
+  EXPECT_THAT(allowed_nodes(), IsEmpty());
+  ledger_ = place_rollout(view(), ledger_, {"shop", users(), {name_}, true}, {}).value();
+  EXPECT_THAT(allowed_nodes(), ElementsAre(copies_of(ledger_, "shop", "saved").at(0)->place.name));
+}
+
+TEST_F(Ledger, AnotherApplicationDoesNotCreateALostVolume) {
+  add_old_service("db", {"a"});
+  pass();
+  gone_ = {"a"};
+  pass();
+  PlacementRequest request{"blog", users(), {}, true};
+  request.users[0].app = "blog";
+  EXPECT_THAT(place_rollout(view(), ledger_, request, {}).error().missing_volumes, ElementsAre("data"));
+}
+
+TEST_F(Ledger, AFurtherCopyDoesNotBecomeTheFirstUnasked) {
+  add_old_service("db", {"a", "b"});
+  pass();
+  gone_ = {"a"};
+  docker_.services[0].replicas = 1;
+  docker_.tasks.clear();
+  EXPECT_THAT(pass().warnings, ElementsAre(Key(warning_code::kVolumeLost)));
+  EXPECT_THAT(allowed_nodes(), ElementsAre("a"));
+}
+
 TEST_F(Ledger, AVolumeThatVanishesFromItsNodeIsNoticed) {
   add_old_service("db", {"a"});
   reports_["a"].inventory = VolumeInventory{{"data", {"first"}}};
   EXPECT_EQ(pass().volume_loss, "");
-  add_old_backup({"a"});
   const std::vector<SwarmTask> tasks = std::exchange(docker_.tasks, {});
   reports_["a"].inventory.reset();
   EXPECT_THAT(pass().warnings, IsEmpty()) << "the node can't tell";

@@ -21,6 +21,7 @@ constexpr int64_t kSecondsOfDay = kSecondsOfHour * 24;
 constexpr int64_t kCheckIntervalSeconds = kSecondsOfDay * 7;
 constexpr int64_t kPruneIntervalSeconds = kSecondsOfDay;
 constexpr int64_t kOverdueSeconds = kSecondsOfHour * 3;
+constexpr int64_t kFirstBackupSeconds = kSecondsOfHour / 2;  // a service has set itself up by then
 constexpr int64_t kFirstRetrySeconds = 900;  // doubles up to eight hours, because each attempt may pause a service
 
 bool may_retry(const DataOutcome& outcome, int64_t now) {
@@ -68,6 +69,19 @@ bool is_first_of(int64_t period, const BackupSeries& series, size_t index) {
 bool needs_backup(const BackupState& state, int64_t now) {
   if (!state.is_partial) return lacks_backup(state, now) && may_retry(state.backup, now);
   return lacks_backup(state, now) || (compose::CronLine::parse(state.schedule).ok() && may_retry(state.backup, now));
+}
+
+// A new volume with files does not wait for the schedule.
+bool needs_first_backup(const DataView& view, const std::string& app, const BackupState& state) {
+  const auto is_due = [&](const VolumeCopy& copy) {
+    if (!copy.belongs_to(app) || !copy.is_live() || copy.is_empty || !is_named_volume(copy.name)) return false;
+    if (view.now - std::max(copy.born, state.covered) < kFirstBackupSeconds) return false;
+    if (view.backed_up(copy) != 0 || !view.reach(copy.place).is_ready()) return false;
+    const VolumeInventory* inventory = view.inventory_of(copy.place);
+    return inventory == nullptr || !inventory->contains(copy.name) || !inventory->at(copy.name).is_empty;
+  };
+  return view.backups != nullptr && may_retry(state.backup, view.now) &&
+         std::ranges::any_of(view.ledger.copies, is_due) && compose::CronLine::parse(state.schedule).ok();
 }
 
 }  // namespace
@@ -137,7 +151,8 @@ std::set<std::string> expired_backups(const DataView& view, const std::string& a
 
 std::optional<DataJobKind> due_job(const DataView& view, const std::string& app, const BackupState& state) {
   if (!view.stacks.backups) return std::nullopt;
-  if (needs_backup(state, view.now) && view.is_settled(app)) return DataJobKind::kBackup;
+  if ((needs_backup(state, view.now) || needs_first_backup(view, app, state)) && view.is_settled(app))
+    return DataJobKind::kBackup;
   if (view.backups == nullptr || state.key.empty()) return std::nullopt;
   const bool has_waste =
       !state.doomed.empty() && (state.prune.failures > 0 || view.now - state.prune.time >= kPruneIntervalSeconds);

@@ -11,6 +11,7 @@
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
 #include "node/apps/data/ledger_changes.h"
+#include "node/apps/volumes/known_data.h"
 #include "node/apps/volumes/ledger.h"
 #include "node/apps/volumes/rollout.h"
 
@@ -52,7 +53,12 @@ class RestorePlacement {
     TRY(replace_lost_replicas());
     TRY(add_first_copies());
     TRY(add_further_copies());
-    for (const Obstacle& obstacle : settle_app(view_, app_, ledger_)) TRY(failure_of(obstacle));
+    for (const Obstacle& obstacle : settle_app(view_, app_, ledger_)) {
+      // Its tasks go on waiting for what no restore can bring back.
+      const bool is_beyond_help = obstacle.kind == Obstacle::kMissingData &&
+                                  std::ranges::includes(unsaved_losses(view_, ledger_, app_), obstacle.volumes);
+      if (!is_beyond_help) TRY(failure_of(obstacle));
+    }
     return steps_;
   }
 
@@ -141,7 +147,7 @@ class RestorePlacement {
 
   Status<> add_first_copies() {
     const RestoredCopies first = open_copies([](const RestoredCopy& copy) { return !copy.is_new || copy.number == 1; });
-    PlacementRequest request{app_, users_};
+    PlacementRequest request{app_, users_, unsaved_losses(view_, ledger_, app_)};  // only to find the nodes
     for (const RestoredCopy& copy : first) request.restored[copy.name] = bytes_of(copy);
     VolumeLedger placed = ledger_;
     for (const Obstacle& obstacle : place_groups(view_, request, placed)) TRY(failure_of(obstacle));

@@ -7,6 +7,7 @@
 
 #include "app/volumes/copies.h"
 #include "base/file_system.h"
+#include "records/disks.h"
 
 namespace terrace::node {
 
@@ -60,7 +61,7 @@ bool was_at(const VolumeCopy& copy, const VolumeUsers& users, const VolumeUser& 
 std::string predecessor_at(const VolumeView& view, const PlacementRequest& request, const VolumeLedger& ledger,
                            const VolumeUser& user, const std::string& path) {
   for (const VolumeCopy& copy : ledger.copies) {
-    if (!copy.belongs_to(user.app) || copy.is_empty || (copy.is_lost() && view.backup_for(copy) == nullptr)) continue;
+    if (!copy.belongs_to(user.app) || copy.is_empty || (copy.is_lost() && !awaited_data(view, copy))) continue;
     if (copy.name != user.mounts.at(path) && !was_at(copy, request.users, user, path)) continue;
     const bool can_keep = is_named_volume(copy.name) && is_named_volume(user.mounts.at(path));
     return fmt::format("{} on {}{}", copy.name, copy.place.name,
@@ -93,6 +94,12 @@ bool is_present(const VolumeView& view, const VolumeLedger& ledger, const std::s
 std::optional<Obstacle> known_data(const VolumeView& view, const PlacementRequest& request, const VolumeLedger& ledger,
                                    const VolumeUser& user, const std::string& volume) {
   if (!view.policy.wait_for_known_data) return std::nullopt;
+  for (const VolumeCopy& copy : ledger.copies) {
+    // Applications share a named volume. A folder may be on another node for each.
+    const bool is_shared = is_named_volume(volume) && copy.number == 1;
+    if (copy.name != volume || !copy.is_lost() || (copy.app != user.app && !is_shared)) continue;
+    if (std::optional<Obstacle> awaited = awaited_data(view, copy)) return awaited;
+  }
   if (is_named_volume(volume)) {
     if (view.backups == nullptr) return unknown_backups(volume);
     const VolumeCopy copy{user.app, volume, {}};
@@ -116,12 +123,23 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
 }
 
 std::optional<Obstacle> awaited_data(const VolumeView& view, const VolumeCopy& lost) {
-  if (!is_named_volume(lost.name) || !view.policy.wait_for_known_data) return std::nullopt;
-  if (view.backups == nullptr) return unknown_backups(lost.name);
-  const AppBackup* backup = view.backup_for(lost);
-  if (backup == nullptr) return std::nullopt;
-  return backed_up_data(lost, *backup,
-                        (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.place.name);
+  const bool is_named = is_named_volume(lost.name);
+  if (!(is_named || is_on_data_disk(lost.name)) || !view.policy.wait_for_known_data) return std::nullopt;
+  if (is_named && view.backups == nullptr) return unknown_backups(lost.name);
+  const std::string fate = (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.place.name;
+  if (const AppBackup* backup = view.backup_for(lost)) return backed_up_data(lost, *backup, fate);
+  if (lost.is_empty) return std::nullopt;
+  return Obstacle{Obstacle::kMissingData, fmt::format("{} {}, and has no backup", lost.name, fate), {lost.name}};
+}
+
+std::set<std::string> unsaved_losses(const VolumeView& view, const VolumeLedger& ledger, const std::string& app) {
+  std::set<std::string> unsaved, saved;
+  for (const VolumeCopy& copy : ledger.copies) {
+    if (copy.app != app || !copy.is_lost() || view.backups == nullptr) continue;
+    (view.backup_for(copy) == nullptr ? unsaved : saved).insert(copy.name);
+  }
+  std::erase_if(unsaved, [&](const std::string& name) { return saved.contains(name); });
+  return unsaved;
 }
 
 void add_missing_data(std::optional<Obstacle>& all, const Obstacle& more) {
