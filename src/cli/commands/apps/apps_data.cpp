@@ -173,8 +173,9 @@ int delete_volume_command(Context& context, const Arguments& arguments) {
 int create_volume_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps volumes create [options] NAME VOLUME...",
-      "Lets an application start with empty volumes, although terrace knows of earlier data: a backup, or "
-      "another volume at the same path. Repeats the deploy that was refused for that. Backups and named volumes stay.");
+      "Lets an application start with empty volumes, although terrace knows of earlier data: a lost volume or folder, "
+      "a backup, or another volume at the same path. Repeats the deploy that was refused for that. Backups and named "
+      "volumes stay.");
   AppsCommand command(context, flags);
   command.add_wait_flags();
   if (auto code = command.parse(arguments)) return *code;

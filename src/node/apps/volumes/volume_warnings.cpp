@@ -26,8 +26,10 @@ void explain_obstacle(ServiceView& service, const VolumeLedger& ledger, const st
   }
   service.warnings[code] =
       fmt::format("Tasks of {} wait, because {}.{}", fmt::join(obstacle.services, ", "), obstacle.why, advice);
+  if (is_missing) service.commands[code] = create_command(app, obstacle.volumes);
   if (!obstacle.command.empty()) service.commands[code] = obstacle.command;
-  if (service.running < service.desired) service.why = (is_missing ? "waiting for a restore: " : "") + obstacle.why;
+  const bool can_restore = is_missing && !obstacle.command.empty();
+  if (service.running < service.desired) service.why = (can_restore ? "waiting for a restore: " : "") + obstacle.why;
 }
 
 void explain_split(ServiceView& service, const VolumeLedger& ledger, const std::string& app,
