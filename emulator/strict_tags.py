@@ -47,9 +47,15 @@ def tag_keys(kind: str, tags: Mapping[str, str] | Iterable[Mapping[str, str]]) -
     return {f"aws:{kind}/{key}": value for key, value in pairs}
 
 
+def ec2_arn(call: Any, kind: str, name: str) -> str:
+    """The ARN of a snapshot has no account."""
+    full = arn(call, "ec2", f"{kind}/{name}")
+    return full.replace(DEFAULT_ACCOUNT_ID, "", 1) if kind == "snapshot" else full
+
+
 def of_ec2_id(call: Any, name: str) -> tuple[str, Context]:
     kind = EC2_KINDS[name.partition("-")[0]]
-    return arn(call, "ec2", f"{kind}/{name}"), tag_keys("ResourceTag", aws(call, "ec2").tags.get(name, {}))
+    return ec2_arn(call, kind, name), tag_keys("ResourceTag", aws(call, "ec2").tags.get(name, {}))
 
 
 def ec2_ids(call: Any) -> list[str]:
@@ -58,6 +64,10 @@ def ec2_ids(call: Any) -> list[str]:
     words = [each for value in params.values() for each in listed(value) if isinstance(each, str)]
     words += [table.id for table in ec2.route_tables.values() if params.get("AssociationId") in table._associations]
     words += [each.allocation_id for each in ec2.addresses if each.association_id and each.association_id in words]
+    if call.operation == "ModifyInstanceAttribute":
+        words += [each.get("Ebs", {}).get("VolumeId", "") for each in params.get("BlockDeviceMappings", [])]
+    if call.operation == "DetachVolume" and (volume := ec2.volumes.get(params.get("VolumeId"))):
+        words += [each.instance_id for each in volume.attachments]
     if call.operation == "DeleteKeyPair":
         words += [each.id for each in ec2.key_pairs.values() if each.key_name == params.get("KeyName")]
     if not call.operation.startswith("CreateLaunchTemplate") or call.operation.endswith("Version"):
@@ -67,7 +77,7 @@ def ec2_ids(call: Any) -> list[str]:
 
 def new_in_ec2(call: Any) -> Resources:
     return [
-        (arn(call, "ec2", f"{each['ResourceType']}/*"), tag_keys("RequestTag", each.get("Tags", [])))
+        (ec2_arn(call, each["ResourceType"], "*"), tag_keys("RequestTag", each.get("Tags", [])))
         for each in call.asked.get("TagSpecifications", [])
     ]
 

@@ -155,7 +155,7 @@ class ClusterTest(unittest.TestCase):
         allowed = {role: {(action, resource) for statement in self.policy(role) for action in statement["Action"]
                           for resource in statement["Resource"]} for role in ("etcd", "worker")}
         records = ["apps/*", "backup.json", "certificates/*", "cluster.json", "initial-cluster", "machines.json", "nodes/*", "requests/*",
-                   "problems/*", "events.json", "repairs.json", "snapshots/*", "status.json"]
+                   "problems/*", "events.json", "recovery.json", "repairs.json", "snapshots/*", "status.json"]
         parameters = f"arn:aws:ssm:{world.REGION}:{world.ACCOUNT}:parameter/harbor"
         parameter = f"{parameters}/etcd/ca"
         groups = f"arn:aws:autoscaling:{world.REGION}:{world.ACCOUNT}:autoScalingGroup:*:autoScalingGroupName/harbor"
@@ -169,7 +169,13 @@ class ClusterTest(unittest.TestCase):
             ("ssm:GetParameter", parameter), ("ssm:PutParameter", parameter),
             ("autoscaling:DescribeAutoScalingGroups", "*"), ("autoscaling:DescribeAutoScalingInstances", "*"),
             ("autoscaling:DescribeLifecycleHooks", "*"), ("ec2:DescribeInstances", "*"), ("ec2:DescribeImages", "*"),
-            ("cloudwatch:DescribeAlarms", "*"),
+            ("cloudwatch:DescribeAlarms", "*"), ("ec2:DescribeSnapshots", "*"), ("ec2:DescribeVolumes", "*"),
+            # Conditions confine these: disk_policy_test.py.
+            *((f"ec2:{action}", f"arn:aws:ec2:{world.REGION}:*:*") for action in (
+                "AttachVolume", "CreateSnapshot", "CreateTags", "CreateVolume", "DeleteSnapshot", "DeleteVolume", "DetachVolume", "ModifyInstanceAttribute")),
+            ("ec2:CreateSnapshot", "arn:aws:ec2:*:*:snapshot/*"), ("ec2:CreateVolume", "arn:aws:ec2:*:*:volume/*"),
+            *((f"kms:{action}", "arn:aws:kms:*:*:key/*") for action in (
+                "CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo")),
             *((f"autoscaling:{action}", f"{groups}-worker") for action in ("SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup")),
             *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*")),
             ("autoscaling:RecordLifecycleActionHeartbeat", f"{groups}-etcd"),

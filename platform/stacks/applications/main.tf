@@ -9,7 +9,7 @@ locals {
   partition = split(":", local.iam.role_arns["etcd"])[1]
   account   = split(":", local.iam.role_arns["etcd"])[4]
   arns = {
-    for service in ["ec2", "ecr", "logs", "rds", "secretsmanager", "sns", "ssm"] :
+    for service in ["ec2", "ecr", "logs", "rds", "secretsmanager", "sns"] :
     service => "arn:${local.partition}:${service}:${var.region}:${local.account}"
   }
 

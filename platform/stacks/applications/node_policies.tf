@@ -21,11 +21,12 @@ locals {
         Resource  = ["${local.arns.secretsmanager}:secret:rds!db-*"]
         Condition = { StringEquals = { "aws:ResourceTag/aws:rds:primaryDBInstanceArn" = local.database_arn } }
       },
+      # The wildcards save room. A role writes parameters only in its own account, where no other cluster has this name.
       {
         Sid      = "StoreDatabaseUrls"
         Effect   = "Allow"
         Action   = ["ssm:AddTagsToResource", "ssm:PutParameter"]
-        Resource = [for name in local.with_database : "${local.arns.ssm}:parameter/${var.cluster_name}/apps/secrets/${name}/database_url"]
+        Resource = [for name in local.with_database : "arn:${local.partition}:ssm:*:*:parameter/${var.cluster_name}/apps/secrets/${name}/database_url"]
       },
     ] : statement if length(local.with_database) > 0
   ]
@@ -40,14 +41,14 @@ locals {
 
   # The policies of the stacks iam, applications and alarms, without the ARNs of StoreDatabaseUrls.
   etcd_policies_length = sum([
-    4734 + 32 * length(var.cluster_name) + 16 * length(var.region) + 33 * local.partition_length,
+    5469 + 36 * length(var.cluster_name) + 19 * length(var.region) + 39 * local.partition_length,
     length(var.alarm_emails) > 0 ? 172 : 0,
     var.backups == null ? 0 : 703 + 6 * length(var.cluster_name) + 2 * length(var.region) + 6 * local.partition_length,
   ])
   room_for_databases = 10240 - local.etcd_policies_length
 
   # One ARN of StoreDatabaseUrls with its quotes and comma, but without the application's name.
-  length_per_database = 63 + length(var.cluster_name) + length(var.region) + local.partition_length
+  length_per_database = 53 + length(var.cluster_name) + local.partition_length
 }
 
 resource "aws_iam_role_policy" "managers" {

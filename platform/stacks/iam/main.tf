@@ -104,11 +104,61 @@ locals {
         Action   = ["autoscaling:SetDesiredCapacity", "autoscaling:TerminateInstanceInAutoScalingGroup"]
         Resource = ["${local.groups}-worker"]
       },
+    ] : statement if local.has_containers
+  ]
+
+  # The swarm's leader keeps the data disks of workers and admiral nodes, snapshots them, and moves them. Only tags confine
+  # that: a request needs them on each instance, volume and snapshot that it names, and gives them to what it creates.
+  disk_tags = {
+    for kind in ["ResourceTag", "RequestTag"] :
+    kind => { StringEquals = { "aws:${kind}/Cluster" = var.cluster_name, "aws:${kind}/Role" = ["worker", "admiral"] } }
+  }
+  all_of_ec2 = "arn:${local.partition}:ec2:${var.region}:*:*" # the ARN of a snapshot has no account
+
+  keeps_disks = [
+    for statement in [
       {
-        Sid      = "WatchAlarms"
-        Effect   = "Allow"
-        Action   = ["cloudwatch:DescribeAlarms"]
-        Resource = ["*"]
+        Sid    = "UseOwnDisks"
+        Effect = "Allow"
+        Action = [
+          "ec2:AttachVolume", "ec2:CreateSnapshot", "ec2:CreateVolume", "ec2:DeleteSnapshot", "ec2:DeleteVolume",
+          "ec2:DetachVolume", "ec2:ModifyInstanceAttribute",
+        ]
+        Resource  = [local.all_of_ec2]
+        Condition = local.disk_tags.ResourceTag
+      },
+      # Each names only the new resource. Otherwise the request's tags would do for a foreign source, too.
+      {
+        Sid       = "CreateOwnSnapshots"
+        Effect    = "Allow"
+        Action    = ["ec2:CreateSnapshot"]
+        Resource  = ["arn:${local.partition}:ec2:*:*:snapshot/*"]
+        Condition = local.disk_tags.RequestTag
+      },
+      {
+        Sid       = "CreateOwnDisks"
+        Effect    = "Allow"
+        Action    = ["ec2:CreateVolume"]
+        Resource  = ["arn:${local.partition}:ec2:*:*:volume/*"]
+        Condition = local.disk_tags.RequestTag
+      },
+      {
+        Sid       = "TagWhileCreating"
+        Effect    = "Allow"
+        Action    = ["ec2:CreateTags"]
+        Resource  = [local.all_of_ec2]
+        Condition = { StringEquals = { "ec2:CreateAction" = ["CreateSnapshot", "CreateVolume"] } }
+      },
+      # For an account whose default key for EBS is its own. Without these, a new volume vanishes.
+      {
+        Sid    = "UseKeyOfDisks"
+        Effect = "Allow"
+        Action = [
+          "kms:CreateGrant", "kms:Decrypt", "kms:DescribeKey", "kms:GenerateDataKeyWithoutPlaintext", "kms:ReEncryptFrom",
+          "kms:ReEncryptTo",
+        ]
+        Resource  = ["arn:${local.partition}:kms:*:*:key/*"]
+        Condition = { StringEquals = { "kms:ViaService" = "ec2.${var.region}.amazonaws.com" } }
       },
     ] : statement if local.has_containers
   ]
@@ -156,14 +206,14 @@ locals {
 
   # What nodes of each kind may do, statement by statement.
   permissions = {
-    etcd = concat(local.own_configuration["etcd"], local.applications, local.manages_containers, [
+    etcd = concat(local.own_configuration["etcd"], local.applications, local.manages_containers, local.keeps_disks, [
       {
         Sid    = "KeepClusterRecords"
         Effect = "Allow"
         Action = ["s3:PutObject", "s3:DeleteObject"]
         Resource = [for name in concat(local.has_containers ? ["apps/*"] : [], [
           "backup.json", "certificates/*", "cluster.json", "events.json", "initial-cluster", "machines.json", "nodes/*",
-          "problems/*", "repairs.json", "requests/*", "snapshots/*", "status.json",
+          "problems/*", "recovery.json", "repairs.json", "requests/*", "snapshots/*", "status.json",
         ]) : "${local.cloudinit_arn}/etcd/${name}"]
         Condition = local.own_buckets
       },
@@ -174,20 +224,15 @@ locals {
         Action   = ["ssm:GetParameter", "ssm:PutParameter"]
         Resource = ["${local.parameters}/etcd/ca"]
       },
-      # Members find each other through the autoscaling group. These actions cannot be narrowed to one group.
+      # Members find each other through the autoscaling group, measure the age of images, and watch alarms and disks. These
+      # actions cannot be narrowed.
       {
         Sid    = "FindMembers"
         Effect = "Allow"
-        Action = [
+        Action = concat([
           "autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeAutoScalingInstances", "autoscaling:DescribeLifecycleHooks",
-          "ec2:DescribeInstances",
-        ]
-        Resource = ["*"]
-      },
-      {
-        Sid      = "MeasureAgeOfImages"
-        Effect   = "Allow"
-        Action   = ["ec2:DescribeImages"]
+          "ec2:DescribeImages", "ec2:DescribeInstances",
+        ], local.has_containers ? ["cloudwatch:DescribeAlarms", "ec2:DescribeSnapshots", "ec2:DescribeVolumes"] : [])
         Resource = ["*"]
       },
       {
@@ -269,9 +314,12 @@ resource "aws_iam_role_policy" "node" {
   name = "node"
   role = aws_iam_role.node[each.key].id
 
+  # A role's inline policies may have 10,240 characters in all. etcd's need the room for the applications' databases.
   policy = jsonencode({
-    Version   = "2012-10-17"
-    Statement = each.value
+    Version = "2012-10-17"
+    Statement = [
+      for statement in each.value : { for key, value in statement : key => value if key != "Sid" || each.key != "etcd" }
+    ]
   })
 }
 
