@@ -35,7 +35,7 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
           effects.loop, etcd_, client, [this] { return members_.endpoints(); },
           machine_of(settings, boot_time(effects.files, options.root)), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
-                                    [this] { return members_.endpoints(); }, certificate_.paths(), *this}),
+                                    [this] { return members_.endpoints(); }, certificate_.paths(), *this, nullptr, nullptr, nullptr, options.systemd}),
       reboot_lock_(
           RebootLock::Parts{
               effects.loop, effects.files, effects.random, etcd_, log_, [this] { return members_.endpoints(); },
@@ -69,6 +69,10 @@ Task<void> ClientNode::run() {
   effects_.loop.spawn(keep_certificate());
   monitor_.report(problem_code::kProxy, [this] { return containers_.proxy_problem(); });
   monitor_.report(problem_code::kRoles, [this] { return containers_.roles_problem(); });
+  if (part_ == Part::kAll && containers_.is_on()) {
+    effects_.loop.spawn(containers_.data_disk().run());
+    monitor_.use(containers_.data_disk());
+  }
   if (part_ == Part::kAll) monitor_.start(registration_, certificate_, nullptr);
   co_await certified_;
   co_await members_.refresh();

@@ -29,6 +29,11 @@ std::string swarm_name(const SwarmView& view) {
   return view.engine.swarm + "/" + std::to_string(view.record ? view.record->generation : 0);
 }
 
+std::vector<std::string> data_disk_program(const Containers::Parts& parts) {
+  if (!parts.systemd) return {"data-disk"};
+  return {"bash", join_path(parts.root, "etc/terrace/data-disk"), parts.root};
+}
+
 }  // namespace
 
 Containers::Containers(const Parts& parts)
@@ -44,7 +49,8 @@ Containers::Containers(const Parts& parts)
       agent_(SwarmAgent::Parts{
                  parts.effects.loop, engine_, registry_, store_, parts.groups, log_,
                  [this](bool became_leader) { return reconcile(became_leader); },
-                 [this](std::map<std::string, Leaving> leaving) { return handover_.reconcile(std::move(leaving)); }},
+                 [this](std::map<std::string, Leaving> leaving) { return handover_.reconcile(std::move(leaving)); },
+                 [this](const DiskOrder& order) { disk_.obey(order); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
       departures_(parts.client, parts.effects.clock, docker_, parts.settings.cluster, log_),
       exporter_(Exporter::Parts{parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files,
@@ -59,7 +65,10 @@ Containers::Containers(const Parts& parts)
                                   return serve_output(docker_, parts_.effects.clock, parts_.root, parts_.etcd,
                                                       parts_.endpoints(), std::move(request));
                                 },
-                                [this] { return probes_.ingress_address(); }, registry_, log_}) {
+                                [this] { return probes_.ingress_address(); }, registry_, log_}),
+      disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
+                            data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
+                            [this] { follow_disk(); }}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   terms_.emplace(Applications::Parts{
@@ -80,7 +89,7 @@ Task<void> Containers::run() {
                                 settings.proxy_image.empty() ? kDefaultProxyImage : settings.proxy_image,
                                 settings.address, NodePaths(parts_.root).state + "/proxy"});
   }
-  if (trial_.keeps_tasks_away()) leave_for(Leaving::kReboot);
+  leave_for(trial_.keeps_tasks_away() ? Leaving::kReboot : Leaving::kNo);
   parts_.effects.loop.spawn(run_trial());
   if (proxy_) parts_.effects.loop.spawn(proxy_->run());
   if (parts_.groups == nullptr) {
@@ -92,7 +101,7 @@ Task<void> Containers::run() {
   }
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
                                           proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,
-                                          parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr});
+                                          parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr, [this] { return disk_.volumes(); }});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   if (terms_) parts_.effects.loop.spawn(watch_for_work());
@@ -109,6 +118,7 @@ void Containers::end() {
 std::string Containers::status_text() const {
   Machine machine = parts_.registration.machine();
   if (is_on()) machine.swarm = agent_.status();
+  machine.swarm.disk = disk_.answer();
   return to_text(machine) + "\n";
 }
 
@@ -133,8 +143,16 @@ Task<void> Containers::leave_swarm() {
 }
 
 void Containers::leave_for(Leaving why) {
-  agent_.leave_for(why);
-  if (proxy_) proxy_->set_leaving(why != Leaving::kNo);
+  leaving_ = why;
+  const bool drains_for_disk = disk_.phase() >= DataDisk::Phase::kDraining;
+  agent_.leave_for(why == Leaving::kNo && drains_for_disk ? Leaving::kDisk : why);
+  if (proxy_) proxy_->set_leaving(why != Leaving::kNo || disk_.phase() != DataDisk::Phase::kInUse);
+}
+
+void Containers::follow_disk() {
+  leave_for(leaving_);
+  agent_.hurry();
+  if (reporter_) reporter_->hurry();
 }
 
 Task<void> Containers::watch_for_termination() {
@@ -215,6 +233,7 @@ std::string Containers::trouble_after_reboot() const {
 }
 
 Task<bool> Containers::may_reboot(bool is_update) {
+  if (disk_.is_changing()) co_return false;
   if (!is_on() || !agent_.view().engine.in_swarm()) co_return true;
   if (!reboot_requested_) {  // a drain would end them
     const Result<bool> runs = co_await has_runs(docker_);

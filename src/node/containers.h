@@ -23,6 +23,7 @@
 #include "node/swarm/role_endpoint.h"
 #include "node/swarm/swarm_agent.h"
 #include "node/updates/reboot_trial.h"
+#include "node/worker/data_disk.h"
 #include "node/worker/worker_reporter.h"
 #include "node/worker/writer_pause.h"
 
@@ -44,6 +45,7 @@ class Containers final : public Reporter {
     ClusterGroups* groups = nullptr;  // these three are null unless this is an etcd node
     Activity* activity = nullptr;
     const BucketWatch* watch = nullptr;
+    bool systemd = true;  // otherwise the program data-disk is on the PATH
   };
   explicit Containers(const Parts& parts);
 
@@ -51,6 +53,8 @@ class Containers final : public Reporter {
   // Runs until end() is called.
   Task<void> run();
   void end();
+  // Workers and admiral nodes run it from their start, because it needs no etcd.
+  DataDisk& data_disk() { return disk_; }
 
   // Starts draining this node for a reboot, once it has no runs. Returns true once it is drained, or after a timeout.
   Task<bool> may_reboot(bool is_update);
@@ -59,9 +63,9 @@ class Containers final : public Reporter {
   void end_trial() { trial_.end(); }
   void end_drain() { reboot_requested_.reset(); }
   // Returns one line about what the proxy can't do, or an empty string.
-  std::string proxy_problem() const { return proxy_ ? proxy_->problem() : ""; }
+  std::string proxy_problem() const { return proxy_ && !disk_.is_changing() ? proxy_->problem() : ""; }
   // The same about the AWS roles of tasks.
-  std::string roles_problem() const { return roles_ ? roles_->problem() : ""; }
+  std::string roles_problem() const { return roles_ && !disk_.is_changing() ? roles_->problem() : ""; }
   // Returns whether the swarm tolerates the temporary loss of one manager.
   bool can_spare_one() const;
   // Returns whether this node must leave the swarm's managers before it leaves etcd.
@@ -80,6 +84,7 @@ class Containers final : public Reporter {
   Task<void> run_trial();
   std::optional<std::set<std::string>> served_routes() const;
   void leave_for(Leaving why);
+  void follow_disk();
   Task<void> reconcile(bool became_leader);
 
   Parts parts_;
@@ -97,6 +102,7 @@ class Containers final : public Reporter {
   std::optional<Proxy> proxy_;              // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;       // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;  // once run() was called
+  DataDisk disk_;
   WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
   DockerProbes probes_{docker_,     parts_.effects.network,  parts_.effects.network,
                        parts_.root, parts_.settings.address, "s3." + parts_.settings.region + ".amazonaws.com"};
@@ -107,6 +113,7 @@ class Containers final : public Reporter {
                      NodePaths(parts_.root).state + "/trial.json",
                      boot_identity(parts_.effects.files)};
   bool ended_ = false;
+  Leaving leaving_ = Leaving::kNo;  // apart from a change of the disk
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;
   bool is_empty_ = false;  // the node is leaving, and runs no more tasks

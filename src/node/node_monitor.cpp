@@ -76,8 +76,9 @@ Task<Status<>> NodeMonitor::check() {
   NodeCondition condition;
   // Read before the pending files, so that a new version never appears without them.
   if (bootstrap_.applied().unsettled.empty()) condition.configuration = bootstrap_.applied().version;
+  const bool changes_disk = data_disk_ != nullptr && data_disk_->is_changing();
   if (systemd_) {
-    disks_.refresh();
+    disks_.refresh(changes_disk);
     WaitingFiles waiting = bootstrap_.waiting_files();
     if (const Result<FileInfo, FileError> image = effects_.files.info(root_ + kEtcdImageRecord); image.ok())
       waiting[kEtcdImageRecord] = WaitingFile{kEtcdUnit, Duration(image->modified_ns)};
@@ -91,7 +92,7 @@ Task<Status<>> NodeMonitor::check() {
   const auto add = [&](const char* code, const std::string& message) {
     if (!message.empty()) condition.problems.push_back(node_problem(code, message));
   };
-  add(problem_code::kDockerStart, docker_failure_);
+  if (!changes_disk) add(problem_code::kDockerStart, docker_failure_);
   if (etcd_failure_) {
     add(problem_code::kEtcdStart, etcd_failure_());
     add(problem_code::kEtcdImage, etcd_image_problem(effects_.files, root_));
@@ -158,6 +159,7 @@ Task<Status<>> NodeMonitor::start_docker() {
 
 // systemd does not retry a mount that failed, nor start the units that failed with it.
 Task<Status<>> NodeMonitor::retry_mounts() {
+  if (is_docker_held()) co_return Status<>();
   std::vector<std::string> mounts;
   bool docker_lacks_disk = false;
   for (const Disk& disk : disks_.disks()) {
@@ -179,7 +181,7 @@ Task<Status<>> NodeMonitor::retry_mounts() {
 Task<Status<>> NodeMonitor::check_docker() {
   const bool seems_to_run = docker_failure_.empty() && effects_.files.exists(root_ + "/run/docker.pid");
   const bool is_configured = effects_.files.exists(root_ + "/var/lib/docker");
-  if (seems_to_run || !is_configured || docker_lacked_disk_) {
+  if (seems_to_run || !is_configured || docker_lacked_disk_ || is_docker_held()) {
     docker_failure_.clear();
     co_return Status<>();
   }

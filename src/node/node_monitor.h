@@ -18,6 +18,7 @@
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
 #include "node/swarm/unused_images.h"
+#include "node/worker/data_disk.h"
 #include "records/bucket_store.h"
 
 namespace terrace::node {
@@ -31,6 +32,8 @@ class NodeMonitor final : public Reporter {
   void start(Registration& registration, const NodeCertificate& certificate, std::function<std::string()> etcd_failure);
   // Adds a problem to the node's condition, for as long as `message` returns a text.
   void report(const char* code, std::function<std::string()> message) { reports_[code] = std::move(message); }
+  // Leaves the data disk and Docker alone while an order changes the disk.
+  void use(const DataDisk& disk) { data_disk_ = &disk; }
   // The reboot lock refreshes it.
   SystemUpdates& system() { return system_; }
   // A node is unhealthy while a disk is missing, unusable or full.
@@ -48,6 +51,7 @@ class NodeMonitor final : public Reporter {
   Task<Status<>> systemctl(std::vector<std::string> arguments);
   Task<Status<>> remove_images();
   Task<Status<>> publish();
+  bool is_docker_held() const { return data_disk_ != nullptr && data_disk_->holds_docker(); }
   void set_condition(NodeCondition condition);
 
   const ProgramEffects& effects_;
@@ -65,6 +69,7 @@ class NodeMonitor final : public Reporter {
   PendingReboot pending_;
   SystemUpdates system_{effects_.clock, effects_.files, processes_, log_, root_};
   std::string docker_version_;
+  const DataDisk* data_disk_ = nullptr;
   Registration* registration_ = nullptr;
   const NodeCertificate* certificate_ = nullptr;
   std::function<std::string()> etcd_failure_;

@@ -62,7 +62,7 @@ std::optional<NodeProblem> disk_problem(const Disk& disk, const std::string& rep
                                   disk.path == kEtcdDiskPath ? "etcd" : "Docker", cause));
 }
 
-void NodeDisks::refresh() {
+void NodeDisks::refresh(bool changes_disk) {
   disks_.clear();
   for (const KnownMount& each : kKnownMounts) {
     const std::string path = clean_path(root_ + "/" + each.path);
@@ -77,6 +77,7 @@ void NodeDisks::refresh() {
     disks_.push_back(Disk{"system", "/var", "", usage});
   problems_.clear();
   for (const Disk& disk : disks_) {
+    if (changes_disk && !disk.usage && disk.label == "data") continue;
     std::string report;
     if (!disk.usage) {
       Result<std::string, FileError> text = files_.read(root_ + "/run/terrace/disks/" + disk.label);

@@ -40,7 +40,8 @@ class NodeDisks {
   NodeDisks(FileSystem& files, std::string root) : files_(files), root_(std::move(root)) {}
 
   // Checks the system's disk, and each disk that has a mount unit. etcd's disk also counts once it was mounted.
-  void refresh();
+  // With `changes_disk`, a missing data disk is no problem.
+  void refresh(bool changes_disk = false);
   const std::vector<Disk>& disks() const { return disks_; }
   const std::vector<NodeProblem>& problems() const { return problems_; }
 

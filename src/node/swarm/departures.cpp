@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/json_fields.h"
 #include "docker/labels.h"
 #include "docker/swarm_task.h"
 #include "node/etcd/lifecycle_hook.h"
@@ -30,6 +31,18 @@ Task<bool> is_empty(DockerEngine& docker) {
   const std::string path = docker_path("/containers/json", {{"label", {kServiceIdLabel}}});
   const DockerEngine::Response running = co_await docker.get(path);
   co_return running.ok() && running->empty();
+}
+
+// Docker names a task SERVICE.SLOT.ID, and that of a global service SERVICE.NODE.ID.
+Task<Result<bool>> has_replicated_tasks(DockerEngine& docker) {
+  const std::string path = docker_path("/containers/json", {{"label", {kServiceIdLabel}}});
+  const DockerEngine::Response running = co_await docker.get(path);
+  if (!running.ok()) co_return Failure{running.error().message};
+  co_return std::any_of(running->begin(), running->end(), [](const nlohmann::json& container) {
+    const nlohmann::json& labels = object_at(container, "Labels");
+    const std::string end = "." + text_at(labels, "com.docker.swarm.node.id") + "." + text_at(labels, kTaskIdLabel);
+    return !text_at(labels, "com.docker.swarm.task.name").ends_with(end);
+  });
 }
 
 Task<Result<bool>> has_runs(DockerEngine& docker) {

@@ -18,6 +18,8 @@ Task<Leaving> termination_notice(InstanceMetadata& metadata);
 
 // Returns whether no service task runs on this node.
 Task<bool> is_empty(DockerEngine& docker);
+// Returns whether a task runs on this node whose service is not global.
+Task<Result<bool>> has_replicated_tasks(DockerEngine& docker);
 // Returns whether the task of a run is running on this node.
 Task<Result<bool>> has_runs(DockerEngine& docker);
 

@@ -113,6 +113,8 @@ Task<SwarmStep> SwarmAgent::step() {
   co_await raise_heartbeat(node.engine);
   co_await report();
   view_ = co_await observe_cluster(node, false);
+  if (parts_.obey && view_.state && view_.state->disks.contains(instance_))
+    parts_.obey(view_.state->disks.at(instance_));
   step_ = decide(policy_, view_);
   if (step_.needs_confirmation) {
     view_ = co_await observe_cluster(node, true);

@@ -54,6 +54,8 @@ class SwarmAgent final : public DiskNodes {
     std::function<Task<void>(bool)> applications;
     // Moves public services off leaving_entries(). Returns SwarmView::handing_over.
     std::function<Task<std::set<std::string>>(std::map<std::string, Leaving>)> hand_over = {};
+    // Is given this node's order for its data disk, in each step while the state has one.
+    std::function<void(const DiskOrder&)> obey = {};
   };
   SwarmAgent(const Parts& parts, SwarmPolicy policy, std::string instance, std::string address);
 

@@ -1,5 +1,7 @@
 #include "node/worker/worker_reporter.h"
 
+#include <utility>
+
 #include "base/json_fields.h"
 #include "docker/labels.h"
 #include "node/etcd/announcement.h"
@@ -19,12 +21,16 @@ constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restor
 Task<void> WorkerReporter::watch_volumes() {
   while (true) {
     const Duration began = parts_.loop.clock().monotonic();
-    const Status<> measured = co_await catch_exceptions(measure_volumes());
-    warnings_.check("measuring the volumes", measured);
+    co_await update_sizes();
     // Docker walks through all files.
     Duration pause = std::max(kVolumeSizeInterval, 100 * (parts_.loop.clock().monotonic() - began));
     co_await parts_.loop.sleep(pause);
   }
+}
+
+Task<void> WorkerReporter::update_sizes() {
+  const Status<> measured = co_await catch_exceptions(measure_volumes());
+  warnings_.check("measuring the volumes", measured);
 }
 
 Task<Status<>> WorkerReporter::measure_volumes() {
@@ -35,14 +41,28 @@ Task<Status<>> WorkerReporter::measure_volumes() {
 }
 
 Task<Status<>> WorkerReporter::list_volumes() {
+  const VolumesDisk disk = parts_.disk();
   const DockerEngine::Response listed = co_await parts_.docker.get("/volumes");
   report_.inventory.reset();
+  report_.disk.clear();
+  if (disk.is_away || disk != parts_.disk()) co_return Status<>();
   if (!listed.ok()) co_return Failure{listed.error().message};
   volumes_ = parse_volumes(*listed);
   VolumeInventory inventory = take_inventory(parts_.files, parts_.random, volumes_);
   if (inventory.size() > kMaxReportedVolumes) co_return Failure{std::string("this node has too many to report")};
   report_.inventory = std::move(inventory);
+  report_.disk = disk.id;
   co_return Status<>();
+}
+
+// Reports another disk's volumes at once. Their sizes take longer.
+Task<void> WorkerReporter::follow_disk() {
+  const VolumesDisk disk = parts_.disk();
+  const VolumesDisk last = std::exchange(followed_, disk);
+  if (disk == last) co_return;
+  const Status<> listed = co_await catch_exceptions(list_volumes());
+  warnings_.check("listing the volumes", listed);
+  if (!disk.is_away && disk.releases > 0) parts_.loop.spawn(update_sizes());
 }
 
 Task<void> WorkerReporter::watch_load() {
@@ -100,7 +120,9 @@ Task<void> WorkerReporter::run() {
   if (parts_.runs_tasks) parts_.loop.spawn(watch_volumes());
   parts_.loop.spawn(watch_load());
   while (true) {
+    next_pass_ = std::make_shared<Event>(parts_.loop);
     if (parts_.runs_tasks) {
+      co_await follow_disk();
       const Duration now = parts_.loop.clock().monotonic();
       const Status<> exits = co_await catch_exceptions(exits_.update(report_));
       warnings_.check("listing the exited tasks", exits);
@@ -113,7 +135,9 @@ Task<void> WorkerReporter::run() {
     }
     const Status<> written = co_await catch_exceptions(write());
     warnings_.check("reporting to the swarm leader", written);
-    co_await parts_.loop.sleep(kExitPollInterval);
+    parts_.loop.spawn(set_after(parts_.loop, kExitPollInterval, next_pass_));
+    Event& due = *next_pass_;
+    co_await due;
   }
 }
 

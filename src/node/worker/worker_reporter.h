@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,6 +16,7 @@
 #include "node/proxy/proxy.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
+#include "node/worker/data_disk.h"
 #include "node/worker/exit_watch.h"
 #include "node/worker/inventory.h"
 #include "node/worker/port_check.h"
@@ -35,17 +37,22 @@ class WorkerReporter {
     Log& log;
     std::string instance;
     bool runs_tasks;  // etcd nodes do not
+    std::function<VolumesDisk()> disk;
   };
   explicit WorkerReporter(Parts parts) : parts_(std::move(parts)) {}
 
   // Runs passes for ever.
   Task<void> run();
+  // Lets the next pass begin without a pause.
+  void hurry() { next_pass_->set(); }
 
  private:
   Task<Status<>> read_proxy();
   Task<void> watch_volumes();
+  Task<void> update_sizes();
   Task<Status<>> measure_volumes();
   Task<Status<>> list_volumes();
+  Task<void> follow_disk();
   Task<void> watch_load();
   Task<Status<>> measure_tasks();
   void measure_node();
@@ -54,6 +61,8 @@ class WorkerReporter {
   Parts parts_;
   WorkerReport report_;
   std::vector<Volume> volumes_;  // as last listed
+  VolumesDisk followed_;
+  std::shared_ptr<Event> next_pass_ = std::make_shared<Event>(parts_.loop);
   NodeDisks disks_{parts_.files, parts_.root};
   ExitWatch exits_{parts_.docker, parts_.loop.clock(), parts_.files, parts_.root};
   PortCheck ports_{parts_.docker, parts_.files};

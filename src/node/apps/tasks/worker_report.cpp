@@ -120,6 +120,7 @@ std::string to_text(const WorkerReport& report) {
   if (!report.open_ports.empty()) document["open_ports"] = report.open_ports;
   if (!report.ready.empty()) document["ready"] = report.ready;
   if (!report.one_address.empty()) document["one_address"] = report.one_address;
+  if (!report.disk.empty()) document["disk"] = report.disk;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
     document["inventory"][name] = {{"identity", volume.identity}, {"app", volume.app}, {"empty", volume.is_empty}};
@@ -140,6 +141,7 @@ WorkerReport parse_worker_report(const std::string& text) {
   }
   if (document.contains("inventory") && object_at(document, "inventory").size() <= kMaxReportedVolumes)
     report.inventory = parse_inventory(object_at(document, "inventory"));
+  report.disk = one_line(text_at(document, "disk").substr(0, kMaxVolumeNameBytes));
   const Json& filled = object_at(document, "image_volumes");
   for (const auto& [service, paths] : filled.items()) {
     for (const std::string& path : strings_at(filled, service.c_str())) {

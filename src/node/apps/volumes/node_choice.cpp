@@ -76,7 +76,7 @@ NodeUse use_of(const VolumeUsers& users) {
 std::optional<Space> disk_of(const VolumeView& view, const std::string& instance) {
   const auto report = view.reports.find(instance);
   const NodeLoad load = report == view.reports.end() ? NodeLoad() : report->second.node.value_or(NodeLoad());
-  for (const char* label : {"docker", "system"}) {
+  for (const char* label : {"data", "docker", "system"}) {
     if (load.disks.contains(label)) return load.disks.at(label);
   }
   return std::nullopt;
