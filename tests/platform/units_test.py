@@ -43,17 +43,18 @@ class Script(unittest.TestCase):
                               env={"PATH": f"{self.root}/bin:{os.environ['PATH']}:/usr/sbin", **environment})
 
 
-class Disks(Script):
+class DiskScript(Script):
     def setUp(self):
         super().setUp()
         self.tool("udevadm", "")
         self.tool("nvme", 'cat "$3.controller"')
 
-    def disk(self, device, name=None, model="Amazon Elastic Block Store"):
+    def disk(self, device, name=None, model="Amazon Elastic Block Store", serial=""):
         file = self.write(f"dev/{device}", "")
         os.truncate(file, 16 * MIB)
         if name is not None:  # the layout of ebsnvme-id in amazon-ec2-utils 2.2.0
-            self.write(f"dev/{device}.controller", ("\0" * 24 + model.ljust(40)).ljust(3072, "\0") + name.ljust(1024))
+            start = "\0" * 4 + serial.ljust(20) + model.ljust(40)
+            self.write(f"dev/{device}.controller", start.ljust(3072, "\0") + name.ljust(1024))
         return file
 
     def prepare(self):
@@ -66,6 +67,8 @@ class Disks(Script):
                 labels[device.name] = label.decode()
         return labels, {file.name: file.read_text().split()[0] for file in self.root.glob("run/terrace/disks/*")}
 
+
+class Disks(DiskScript):
     def test_volumes_are_found_by_the_name_that_ebs_keeps(self):
         self.disk("nvme0n1", "/dev/xvdc")
         self.disk("nvme1n1", "xvda")
@@ -161,6 +164,103 @@ class Disks(Script):
             subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-L", label, self.disk(device)], check=True)
             (self.root / "dev/disk/by-label" / label).symlink_to(f"../../{device}")
         self.assertEqual(self.prepare(), ({"xvdb": "data", "xvdc": "docker"}, {}))
+
+
+class OwnDisks(DiskScript):
+    """Which device is mounted: with a copy next to it, and after an order of the swarm leader."""
+    NOTHING = "/run/terrace/no-disk"
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.tool("systemctl", "")
+        for unit in "var-lib-docker.mount", "opt-data.mount":
+            self.write(f"etc/systemd/system/{unit}", "[Mount]")
+        self.labeled("nvme1n1", "xvdb", "docker", "vol01")
+        self.labeled("nvme2n1", "xvdc", "data", "vol02")
+
+    def labeled(self, device: str, name: str, label: str, serial: str) -> None:
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-L", label, self.disk(device, name, serial=serial)], check=True)
+
+    def pinned(self) -> dict[str, str]:
+        """Returns what the mounts take in place of the label's link."""
+        self.prepare()
+        return {file.parent.name.removesuffix(".mount.d"):
+                file.read_text().partition("What=")[2].strip().removeprefix(f"{self.root}/dev/")
+                for file in self.root.glob("run/systemd/system/*/*.conf")}
+
+    def test_a_copy_is_never_mounted(self) -> None:
+        self.assertEqual(self.pinned(), {})
+        self.labeled("nvme0n1", "/dev/xvdf", "data", "vol03")
+        self.labeled("nvme3n1", "/dev/sdg", "docker", "vol04")
+        self.assertEqual(self.pinned(), {"opt-data": "nvme2n1", "var-lib-docker": "nvme1n1"})
+        (self.root / "dev/nvme2n1").unlink()
+        (self.root / "dev/nvme3n1").unlink()
+        self.assertEqual(self.pinned(), {"opt-data": self.NOTHING})
+        self.assertEqual(self.prepare()[1], {"data": "disk_missing"})
+
+    def test_nor_on_an_etcd_node_with_swapped_names(self) -> None:
+        units = self.root / "etc/systemd/system"
+        (units / "opt-data.mount").rename(units / "var-lib-etcd.mount")
+        self.labeled("nvme1n1", "xvdb", "data", "vol01")
+        self.labeled("nvme2n1", "xvdc", "docker", "vol02")
+        self.labeled("nvme0n1", "/dev/xvdf", "data", "vol03")
+        self.assertEqual(self.pinned(), {"var-lib-etcd": "nvme1n1"})
+
+    def test_without_names_only_a_unique_label_counts(self) -> None:
+        self.tool("nvme", "exit 1")
+        self.assertEqual(self.pinned(), {})
+        self.labeled("nvme0n1", "/dev/xvdf", "data", "vol03")
+        self.assertEqual(self.pinned(), {"opt-data": self.NOTHING})
+
+    def test_after_an_order_only_the_serial_counts_and_nothing_is_formatted(self) -> None:
+        self.labeled("nvme3n1", "/dev/xvdf", "data", "vol03")
+        for volume, device, code in (("none", self.NOTHING, "disk_missing"), ("vol-09", self.NOTHING, "disk_missing"),
+                                     ("vol-03", "nvme3n1", None), ("vol-02", "nvme2n1", None)):
+            self.write("var/lib/terrace/disk-order", f"1 {volume}\n")
+            self.assertEqual((self.pinned(), self.prepare()[1].get("data")), ({"opt-data": device}, code), volume)
+        blank = self.disk("nvme2n1", "/dev/xvdc", serial="vol02")
+        self.assertEqual((self.pinned(), self.prepare()[1]), ({"opt-data": self.NOTHING}, {"data": "disk_unusable"}))
+        self.assertFalse(any(blank.read_bytes()))
+
+    def data_disk(self, *words: str) -> tuple[int, str]:
+        done = self.run_script("common/files/etc/terrace/data-disk", *words)
+        return done.returncode, done.stdout.strip().replace(f"{self.root}/dev/", "")
+
+    def test_data_disk_releases_mounts_and_grows(self) -> None:
+        self.write("etc/terrace/prepare-disks", (NODES / "common/files/etc/terrace/prepare-disks").read_text())
+        self.write("mounted", f"{self.root}/dev/nvme2n1")
+        self.tool("findmnt", '[[ -e mounted ]] && if [[ $5 == SOURCE ]]; then cat mounted; else echo ext4; fi')
+        self.tool("blockdev", 'stat --format %s "$2"')
+        self.tool("resize2fs", "")
+        self.tool("systemctl", """case "$1 $2" in
+            show*) echo mine.service ;;
+            stop*) rm -f mounted ;;
+            "start opt-data.mount") cp next mounted ;;
+        esac""")
+        self.assertEqual(self.data_disk("show"), (0, "vol-02 ext4 yes"))
+        self.write("var/lib/docker/volumes/metadata.db", "")
+        self.assertEqual(self.data_disk("show"), (0, "vol-02 ext4 no"))
+
+        self.write("var/lib/terrace/disk-order", "1 vol-04\n")
+        self.labeled("nvme3n1", "/dev/xvdf", "data", "vol03")
+        self.assertEqual([self.data_disk(each) for each in ("release", "release", "show")],
+                         [(0, "nvme2n1"), (0, "nvme2n1"), (0, "")])
+        self.assertEqual(self.data_disk("mount", "vol-04"), (3, ""))
+        disk = self.disk("nvme2n1", "/dev/xvdc", serial="vol04")
+        self.assertEqual(self.data_disk("mount", "vol-04"),
+                         (1, "The volume vol-04 has no file system with the label data."))
+        self.labeled("nvme2n1", "/dev/xvdc", "data", "vol04")
+        self.assertIn("can't be mounted", self.data_disk("mount", "vol-04")[1])
+        self.assertNotIn("--no-block", "".join(self.asked()))
+        self.write("next", str(disk))
+        self.assertEqual(self.data_disk("mount", "vol-04"), (0, ""))
+        self.assertEqual([each for each in self.asked() if each.startswith(("resize2fs", "systemctl start --no"))],
+                         [f"resize2fs {disk}",
+                          "systemctl start --no-block docker.socket docker.service -- mine.service"])
+
+        for size, grows in (16, False), (32, True), (32, False):
+            os.truncate(disk, size * MIB)
+            self.assertEqual((self.data_disk("grow")[0], f"resize2fs {disk}" in self.asked()), (0, grows))
 
 
 class EtcdImage(Script):

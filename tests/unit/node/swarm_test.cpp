@@ -207,6 +207,34 @@ TEST(Swarm, ManagersRewriteTheStateAfterAnEtcdRestore) {
   EXPECT_EQ(step(view), Kind::kWait);
 }
 
+TEST(Swarm, EachNewStateKeepsTheOrdersForDisks) {
+  SwarmView unformed = settled();
+  leave_swarm(&unformed);
+  unformed.no_other_manager = kMinute;
+  SwarmView formed = settled();
+  formed.state->id.clear();
+  formed.state->forming = "i-1";
+  SwarmView outdated = settled();
+  outdated.state->generation = 2;
+  for (SwarmView view : {unformed, formed, outdated}) {
+    view.state->disks["i-4"] = {1, "vol-a"};
+    const SwarmStep next = decide(SwarmPolicy{}, view);
+    EXPECT_EQ(next.kind, Kind::kWrite);
+    EXPECT_EQ(next.state.disks, view.state->disks) << next.why;
+  }
+}
+
+TEST(SwarmTimers, AWorkerKeepsItsEntryWhileItsDockerIsStopped) {
+  SwarmTimers timers;
+  for (Duration now = kMinute; now < 20 * kMinute; now += kMinute / 2) {
+    SwarmView view = settled();
+    view.peers[3].leaving = Leaving::kDisk;
+    view.engine.entries[3].ready = false;
+    timers.observe(SwarmPolicy{}, now, &view);
+    EXPECT_EQ(step(view), Kind::kReconcile);
+  }
+}
+
 TEST(Swarm, NoNewSwarmIsFormedWhileAWorkerReportsOne) {
   SwarmView view = settled();
   leave_swarm(&view);
