@@ -113,7 +113,7 @@ class Containers final : public Reporter {
                      NodePaths(parts_.root).state + "/trial.json",
                      boot_identity(parts_.effects.files)};
   bool ended_ = false;
-  Leaving leaving_ = Leaving::kNo;  // apart from a change of the disk
+  Leaving leaving_ = Leaving::kNo;            // apart from a change of the disk
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;
   bool is_empty_ = false;  // the node is leaving, and runs no more tasks

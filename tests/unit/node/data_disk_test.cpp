@@ -64,9 +64,17 @@ struct DiskNode final : Network, Processes {
   }
   void restart() {
     loop.drop_tasks();
-    disk.emplace(DataDisk::Parts{
-        loop, files, *this, docker, log, "/", {"data-disk"}, [this] { return has_proxy; }, [] {},
-        [this](const std::string&) { return is_held ? Status<>(Failure{"busy"}) : Status<>(); }});
+    disk.emplace(
+        DataDisk::Parts{loop,
+                        files,
+                        *this,
+                        docker,
+                        log,
+                        "/",
+                        {"data-disk"},
+                        [this] { return has_proxy; },
+                        [] {},
+                        [this](const std::string&) { return is_held ? Status<>(Failure{"busy"}) : Status<>(); }});
     loop.spawn(disk->run());
     wait(1);
   }

@@ -63,10 +63,11 @@ struct OrderedCluster final : SwarmEngine, SwarmRegistry, ClusterGroups {
   Key key;
   DiskOrder obeyed;
   SwarmAgent leader{{loop, *this, *this, bucket, this, log, {}}, {}, "i-1", "10.0.0.1"};
-  SwarmAgent worker{{loop, *this, *this, bucket, nullptr, log, {}, {}, [this](const DiskOrder& each) { obeyed = each; }},
-                    {},
-                    "i-2",
-                    "10.0.0.2"};
+  SwarmAgent worker{
+      {loop, *this, *this, bucket, nullptr, log, {}, {}, [this](const DiskOrder& each) { obeyed = each; }},
+      {},
+      "i-2",
+      "10.0.0.2"};
 };
 
 TEST(DiskOrders, ReachAWorkerWithoutDockerBeforeTheLeadersPassEnds) {
