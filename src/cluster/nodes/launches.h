@@ -34,6 +34,7 @@ Task<Status<aws::ApiError>> use_template(aws::Backend& backend, std::string grou
 Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend, std::string bucket, std::string role,
                                                            std::string version_id);
 
-Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size);
+// Also sets the subnets, unless `subnets` is empty.
+Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size, std::string subnets = {});
 
 }  // namespace terrace::cluster

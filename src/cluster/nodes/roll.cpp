@@ -9,6 +9,7 @@
 #include "cluster/data_requests.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/edits/node_volumes.h"
+#include "cluster/nodes/roll_disks.h"
 #include "cluster/nodes/roll_observer.h"
 #include "cluster/nodes/volume_moves.h"
 #include "cluster/wait.h"
@@ -35,7 +36,8 @@ class Roll {
         effects_(effects),
         options_(options),
         role_(options.role),
-        lock_(cluster, reporter) {
+        lock_(cluster, reporter),
+        disks_({cluster, reporter, effects, view_, book_, apps_, record_, [this] { return save_record(); }}) {
     // -max-unavailable alone turns the surge off.
     view_.max_surge = options.max_surge.value_or(options.max_unavailable ? 0 : 1);
     view_.max_unavailable = options.max_unavailable.value_or(view_.max_surge > 0 ? 0 : 1);
@@ -57,6 +59,7 @@ class Roll {
       if (options_.all || options_.back) view_.to_go.push_back(node.id);
     }
     if (options_.back) TRY(check_way_back());
+    disks_.resume(options_.back);
     const std::vector<Node> outdated = outdated_nodes(view_);
     const RollStep step = next_roll_step(view_);
     if (step.kind == Kind::kRefuse) return refusal(step);
@@ -64,7 +67,8 @@ class Roll {
     NodeVolumes volumes;
     if (role_ != "etcd") volumes = TRY(effects_.volumes_on(outdated));
     const bool has_target = surge_of(view_) > 0 || view_.group.nodes.size() > 1;
-    const NodeVolumes moved = has_target ? take_movable(volumes, apps_) : NodeVolumes();
+    NodeVolumes moved = has_target ? take_movable(volumes, apps_) : NodeVolumes();
+    TRY(disks_.make_plan(volumes, moved));
     losses_ = {.volumes = volumes, .moved = moved, .stuck = failed_moves(moved, apps_)};
     if (has_target) moves_.emplace(cluster_, reporter_, losses_, options_.consent.allow_data_loss);
     report_plan(outdated, volumes, moved);
@@ -77,6 +81,7 @@ class Roll {
     if (!options_.consent.auto_approve) TRY(refresh());
     TRY(options_.back ? restore_launch(*record_.before) : record_old_launch(outdated));
     Status<> replaced = replace_nodes();
+    if (record_.subnets && lock_.renew().ok()) disks_.widen_or_warn();
     lock_.record("roll", role_, count_text(std::ssize(outdated), "node") + " to replace.", replaced.ok());
     return replaced;
   }
@@ -89,6 +94,7 @@ class Roll {
     observer_.update(view_, facts);
     configurations_ = std::move(facts.configurations);
     apps_ = std::move(facts.apps);
+    book_ = std::move(facts.disks);
     return {};
   }
 
@@ -141,7 +147,8 @@ class Roll {
 
   std::string why_outdated(const Node& node) const {
     if (options_.back) return "-back";
-    if (node.template_version != view_.group.template_version)
+    if (view_.without_disk.contains(node.id)) return "no data disk";
+    if (view_.group.is_outdated(node))
       return fmt::format("launch template {} -> {}", node.template_version, view_.group.template_version);
     const bool is_older = node.launched_s < view_.config_changed_s && !view_.configured.contains(node.id);
     return is_older ? "older configuration" : "-all";
@@ -164,12 +171,14 @@ class Roll {
     if (!volumes.empty()) event["volumes"] = volumes;
     if (!moved.empty()) event["moved_volumes"] = moved;
     if (!losses_.stuck.empty()) event["stuck_volumes"] = losses_.stuck;
+    add_disk_plan(event, disks_.plan());
     if (outdated.empty())
       return reporter_.event(event, options_.dry_run ? fmt::format("All nodes of {} are up to date.", group.name) : "");
     reporter_.event(event, fmt::format("{} of {} nodes of {} {}:\n", outdated.size(), group.nodes.size(), group.name,
                                        options_.back ? "will be rolled back" : "are out of date"));
     reporter_.table(std::move(rows));
     if (!moved.empty()) reporter_.say(move_list(losses_));
+    if (const std::string text = disk_plan_text(disks_.plan()); !text.empty()) reporter_.say(text);
     if (volumes.empty()) return;
     const char* after =
         wants_backups(cluster_.values)
@@ -186,7 +195,7 @@ class Roll {
     if (!volumes.empty())
       return reporter_.confirm(
           {"Roll", "Do you really want to replace these nodes, and delete their volumes?", "", name});
-    if (options_.is_planned) return {};
+    if (options_.is_planned && disks_.plan().handed.empty() && disks_.plan().following.empty()) return {};
     const char* pace = "One at a time, each after the previous replacement is ready.";
     if (surge_of(view_) > 0) pace = "A new node is started first. An old one is terminated when the new one is ready.";
     if (!view_.without_data.empty()) pace = "Nodes without data are replaced at once, and the others one at a time.";
@@ -226,9 +235,10 @@ class Roll {
 
   // Restores the group's size if a roll has increased it.
   Status<> restore_size() {
+    TRY(disks_.widen());
     if (!record_.usual) return {};
     if (view_.group.max != record_.usual->max || view_.group.desired != *view_.size)
-      TRY(effects_.resize(view_.group, {*view_.size, record_.usual->max}));
+      TRY(effects_.resize(view_.group, {*view_.size, record_.usual->max}, ""));
     record_.usual = record_.grown = std::nullopt;
     return save_record();
   }
@@ -237,17 +247,21 @@ class Roll {
   Status<> grow_or_shrink(int64_t desired) {
     const Group& group = view_.group;
     const int64_t more = desired - group.desired;
-    if (more < 0) return effects_.resize(group, {desired, group.max});
+    if (more < 0) {
+      const std::string spare = disks_.spare_node();
+      return spare.empty() ? effects_.resize(group, {desired, group.max}, "") : terminate(spare, true);
+    }
     if (!record_.usual) record_.usual = GroupSize{*view_.size, group.max};
     record_.grown = GroupSize{desired, std::max(group.max, desired)};
+    const std::string subnet = disks_.narrow();
     TRY(save_record());
-    TRY(effects_.resize(group, *record_.grown));
+    TRY(effects_.resize(group, *record_.grown, subnet));
     reporter_.event({{"type", "add"}, {"nodes", more}}, "starting " + count_text(more, "new node"));
     return {};
   }
 
   Status<> terminate(const std::string& id, bool is_extra) {
-    if (role_ != "etcd") TRY(check_termination(cluster_, losses_, {id}));
+    if (role_ != "etcd") TRY(disks_.prepare_termination(id, losses_));
     TRY(effects_.terminate(id, is_extra));
     if (losses_.volumes.contains(id)) losses_.restarted.merge(std::set(losses_.volumes.at(id)));
     view_.asked.push_back(id);
@@ -276,7 +290,7 @@ class Roll {
       const Status<> waited = wait_until(cluster_.loop, reporter_, wait_, [this] { return take_step(); });
       if (waited.ok()) return finish();
       if (waited.error().code != Error::kTimeout) return waited;
-      TRY(roll_back_after_timeout());
+      TRY(disks_.lacks_tasks() ? hand_back() : roll_back_after_timeout());
     }
   }
 
@@ -285,14 +299,55 @@ class Roll {
     if (!moves_) return step;
     DataRequest where;
     for (const Node& node : outdated_nodes(view_)) where.avoided.insert(node.id);
-    std::string why = TRY(moves_->step(apps_, step.instances, std::move(where)));
+    std::vector<std::string> copied = step.instances;
+    std::erase_if(copied, [&](const std::string& id) { return disks_.follows(id); });
+    std::string why = TRY(moves_->step(apps_, copied, std::move(where)));
     return why.empty() ? step : RollStep{Kind::kWait, {}, std::move(why), 0, moves_->awaits_job()};
+  }
+
+  Result<RollStep> next_step() {
+    TRY(disks_.widen_when_due());
+    if (std::optional<RollStep> wait = TRY(disks_.follow_handover(losses_))) return *wait;
+    if (record_.handover) return fail_after_hand_back();
+    view_.has_handovers = disks_.has_handovers();
+    return after_moves(TRY(disks_.before(next_roll_step(view_), losses_)));
+  }
+
+  Status<> hand_back() {
+    const RollHandover& handover = record_.handover.value();
+    reporter_.event({{"type", "hand_back"}, {"instance", handover.to}, {"successor", handover.from}},
+                    fmt::format("{} within {}: handing the disk back to {}", reason_, timeout_text(wait_.timeout),
+                                handover.from));
+    return disks_.hand_back();
+  }
+
+  // Ends the roll once the old node has its disk again.
+  Result<RollStep> fail_after_hand_back() {
+    const RollHandover back = record_.handover.value();
+    view_.to_go.clear();
+    const bool rolls_back = before_ && new_nodes(view_, true).empty();
+    if (rolls_back) TRY(restore_launch(*before_));
+    TRY(terminate(back.from, view_.group.desired > *view_.size));
+    record_.handover.reset();
+    TRY(save_record());
+    TRY(restore_size());
+    return fail_with(Error::kOther, "The tasks did not start on the new node",
+                     fmt::format("{} has its data disk again, and {} was terminated. \"terrace events\" may have the "
+                                 "cause.{}",
+                                 back.to, back.from, rolls_back ? rollback_text() : ""));
+  }
+
+  std::string rollback_text() const {
+    return fmt::format(
+        " The image and configuration for new nodes were rolled back. The files still have the new ones, as "
+        "\"terrace plan {}\" shows. Fix them, apply, and roll again.",
+        role_);
   }
 
   Result<Poll> take_step() {
     if (std::exchange(has_stepped_, true)) TRY(refresh());
     TRY(lock_.renew());
-    const RollStep step = TRY(after_moves(next_roll_step(view_)));
+    const RollStep step = TRY(next_step());
     if (step.kind == Kind::kDone) return Poll::kDone;
     if (step.kind == Kind::kRefuse) return refusal(step);
     TRY(hold_auto_repair());
@@ -343,6 +398,7 @@ class Roll {
   bool may_discard(const std::vector<std::string>& ids) {
     if (!view_.unknown.empty() || !keeps_quorum_without(view_, ids)) return false;
     if (view_.voters) return true;
+    if (std::ranges::any_of(ids, [&](const std::string& id) { return disks_.is_involved(id); })) return false;
     std::vector<Node> nodes = view_.group.nodes;
     std::erase_if(nodes, [&](const Node& node) { return std::ranges::count(ids, node.id) == 0; });
     const auto is_unreported = [&](const Node& node) { return view_.stages.at(node.id) == NodeStage::kUnreported; };
@@ -388,15 +444,14 @@ class Roll {
   }
 
   Status<> finish() {
+    if (std::exchange(record_.handover, std::nullopt)) TRY(save_record());
     TRY(restore_size());
     if (!failed_.empty())
       return fail_with(
           Error::kOther, "The first new node did not become ready",
           fmt::format(
               "{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
-              before_ ? fmt::format(" The image and configuration for new nodes were rolled back. The files still have "
-                                    "the new ones, as \"terrace plan {}\" shows. Fix them, apply, and roll again.",
-                                    role_)
+              before_ ? rollback_text()
                       : ""));
     nlohmann::ordered_json event = {{"type", "done"}, {"replaced", replaced_}};
     std::string text = replaced_ == 0
@@ -422,6 +477,7 @@ class Roll {
   RollView view_;
   std::vector<Configuration> configurations_;
   std::optional<AppsReport> apps_;
+  DiskBook book_;
   Losses losses_;  // that the operator has approved
   std::optional<VolumeMoves> moves_;
   RollRecord record_;
@@ -434,6 +490,7 @@ class Roll {
   std::string launch_failure_;         // the newest, while the group lacks nodes
   std::set<std::string> reported_failures_;
   std::vector<std::string> failed_;  // the new nodes that caused a rollback
+  RollDisks disks_;
 };
 
 }  // namespace

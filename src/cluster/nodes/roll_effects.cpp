@@ -7,6 +7,7 @@
 #include "cluster/edits/node_volumes.h"
 #include "cluster/emulation.h"
 #include "cluster/etcd/etcd_versions.h"
+#include "cluster/kept_disks.h"
 #include "cluster/nodes/roll_architecture.h"
 #include "node/boot/ignition.h"
 
@@ -37,6 +38,7 @@ class AwsRollEffects final : public RollEffects {
       const std::vector<Group> etcd = TRY(groups_of("etcd"));
       groups.insert(groups.end(), etcd.begin(), etcd.end());
       facts.routed = TRY(routed_nodes(facts.group));
+      facts.disks = TRY(read_disk_book(cluster_));
       facts.apps = TRY(read_apps());
     }
     facts.reports =
@@ -85,8 +87,21 @@ class AwsRollEffects final : public RollEffects {
                               role_, kept));
   }
 
-  Status<> resize(const Group& group, GroupSize size) override {
-    return cluster_.call("Changing the size of " + group.name, resize_group(cluster_.aws(), group.name, size));
+  Status<> resize(const Group& group, GroupSize size, const std::string& subnets) override {
+    return cluster_.call("Changing the size of " + group.name, resize_group(cluster_.aws(), group.name, size, subnets));
+  }
+
+  Status<> use_subnets(const Group& group, const std::string& subnets) override {
+    TRY(cluster_.call("Restoring the subnets of " + group.name, "autoscaling", "UpdateAutoScalingGroup",
+                      {{"AutoScalingGroupName", group.name}, {"VPCZoneIdentifier", subnets}}));
+    return {};
+  }
+
+  Status<> grow_disk(const DiskGrowth& disk) override { return grow_disks(cluster_, reporter_, {disk}); }
+
+  Status<> send(const DiskRequest& request) override {
+    TRY(send_disk_request(cluster_, reporter_, request));
+    return {};
   }
 
   Status<> terminate(const std::string& id, bool is_extra) override { return terminate_node(cluster_, id, is_extra); }

@@ -3,6 +3,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/etcd/etcd_data.h"
+#include "cluster/nodes/disk_growth.h"
 #include "cluster/nodes/launches.h"
 #include "cluster/reporter.h"
 
@@ -18,6 +19,7 @@ struct RollFacts {
   std::set<std::string> configured;                // as in RollView
   std::optional<std::vector<std::string>> routed;  // the same
   bool is_emulated = false;
+  DiskBook disks = {};
 };
 
 class RollEffects {
@@ -33,7 +35,11 @@ class RollEffects {
   virtual Status<> use_template(const Group& group, const std::string& version) = 0;
   // Returns why the newest configuration stays, or an empty string. Fails if the earlier image can't boot with it.
   virtual Result<std::string> use_configuration(const std::string& version_id) = 0;
-  virtual Status<> resize(const Group& group, GroupSize size) = 0;
+  // The same call sets the group's subnets, unless `subnets` is empty.
+  virtual Status<> resize(const Group& group, GroupSize size, const std::string& subnets) = 0;
+  virtual Status<> use_subnets(const Group& group, const std::string& subnets) = 0;
+  virtual Status<> grow_disk(const DiskGrowth& disk) = 0;
+  virtual Status<> send(const DiskRequest& request) = 0;
   // The group launches no replacement for an extra node.
   virtual Status<> terminate(const std::string& id, bool is_extra) = 0;
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/nodes/handover_step.h"
+
 namespace terrace::cluster {
 
 namespace {
@@ -26,6 +28,35 @@ void set_members(RollView& view, const HealthFacts& facts) {
   }
 }
 
+// Returns whether the disk's data has left a node, or is about to, and has not reached another.
+bool is_awaited(const RollView& view, const RollFacts& facts, const KeptDisk& disk) {
+  const std::string& id = disk.place.name;
+  if (disk.state == DiskState::kMoving || disk.former != Place()) return true;
+  const bool is_asked = std::ranges::count(view.asked, id) > 0;
+  if (disk.state == DiskState::kWaiting) return is_asked || !disk.needs_operator;
+  const bool goes = is_asked || (std::ranges::count(view.group.nodes, id, &Node::id) > 0 && !is_staying(view, id));
+  if (disk.state != DiskState::kKept || !disk.is_protected || !goes) return false;
+  const auto is_on_it = [&](const VolumeReport& each) { return each.instance == id && !each.is_lost; };
+  return !facts.apps || !facts.apps->data || std::ranges::any_of(facts.apps->data->volumes, is_on_it);
+}
+
+void set_disks(RollView& view, const RollFacts& facts) {
+  view.without_disk.clear();
+  view.in_handover.clear();
+  view.awaited_disk.clear();
+  for (const Node& node : view.group.nodes) {
+    const auto order = facts.disks.orders.find(node.id);
+    if (facts.disks.is_in_handover(node.id)) {
+      view.in_handover.insert(node.id);
+    } else if (order != facts.disks.orders.end() && order->second.volume.empty()) {
+      view.without_disk.insert(node.id);
+    }
+  }
+  for (const KeptDisk& disk : facts.disks.disks) {
+    if (disk.role == view.group.role && is_awaited(view, facts, disk)) view.awaited_disk = disk_wait_text(disk);
+  }
+}
+
 }  // namespace
 
 void RollObserver::update(RollView& view, const RollFacts& facts) {
@@ -35,6 +66,7 @@ void RollObserver::update(RollView& view, const RollFacts& facts) {
   view.routed = facts.routed;
   view.unknown.clear();
   update_applications(view, facts);
+  set_disks(view, facts);
   view.stages = node_stages(facts.reports);
   has_seen_report_ = has_seen_report_ || !facts.etcd_data.is_blank;
   view.expects_reports = has_seen_report_ || !facts.is_emulated;

@@ -13,11 +13,10 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
 }
 
 bool is_outdated(const RollView& view, const Node& node) {
-  const bool of_another_template =
-      !node.template_version.empty() && node.template_version != view.group.template_version;
   const bool of_another_configuration =
       node.launched_s != 0 && node.launched_s < view.config_changed_s && !view.configured.contains(node.id);
-  return of_another_template || of_another_configuration || contains(view.to_go, node.id);
+  return view.group.is_outdated(node) || of_another_configuration || contains(view.to_go, node.id) ||
+ view.without_disk.contains(node.id);
 }
 
 bool is_going(const RollView& view, const Node& node) {
@@ -30,7 +29,7 @@ bool has_stage(const RollView& view, const Node& node, NodeStage stage) {
 }
 
 bool is_ready(const RollView& view, const Node& node) {
-  if (!node.in_service() || contains(view.asked, node.id)) return false;
+  if (!node.in_service() || contains(view.asked, node.id) || view.without_disk.contains(node.id)) return false;
   if (view.routed && !contains(*view.routed, node.id)) return false;
   return !view.expects_reports || has_stage(view, node, NodeStage::kReady);
 }
@@ -65,7 +64,7 @@ int64_t usual_size(const RollView& view) {
 
 // As many as go, and no more, are there beyond the size.
 int64_t capacity_for(const RollView& view, std::size_t outdated) {
-  return usual_size(view) + std::min(surge_of(view), static_cast<int64_t>(outdated));
+  return usual_size(view) + std::min(surge_of(view), view.has_handovers ? 1 : static_cast<int64_t>(outdated));
 }
 
 RollStep wait_because(std::string why) {
@@ -82,15 +81,13 @@ RollStep resize_to(int64_t desired) {
 }
 
 RollStep replace_some(const RollView& view, std::vector<std::string> instances, std::size_t outdated) {
-  const int64_t desired = std::min(view.group.desired, capacity_for(view, outdated - instances.size()));
-  return {RollStep::Kind::kReplace, std::move(instances), {}, desired};
+  // A replacement that the group launches by itself may be in any zone.
+  const int64_t capacity = view.has_handovers ? usual_size(view) : capacity_for(view, outdated - instances.size());
+  return {RollStep::Kind::kReplace, std::move(instances), {}, std::min(view.group.desired, capacity)};
 }
 
 // Returns what remains to be done after the last termination, or an empty string.
 std::string unsettled(const RollView& view) {
-  const auto stays = [&](const std::string& id) {
-    return count_nodes(view, [&](const Node& node) { return node.id == id && !is_going(view, node); }) > 0;
-  };
   // Until a node is drained, no task is missing.
   for (const std::string& id : view.with_tasks) {
     const auto goes = [&](const Node& node) { return node.id == id && is_going(view, node); };
@@ -100,7 +97,7 @@ std::string unsettled(const RollView& view) {
     return fmt::format("tasks of {} have not started again", fmt::join(view.short_of_tasks, ", "));
   // A member whose instance is gone counts for the quorum until it is removed: with one more gone it may be lost.
   for (const std::string& member : view.members) {
-    if (!stays(member)) return "etcd still lists " + member + " as a member, although that instance was terminated";
+    if (!is_staying(view, member)) return "etcd still lists " + member + " as a member, although that instance was terminated";
   }
   return {};
 }
@@ -122,7 +119,7 @@ RollStep next_worker_step(const RollView& view, const std::vector<Node>& outdate
   const bool may_drop_one = is_down(view, outdated.front()) && !awaits_new_node(view);
   const int64_t capacity = capacity_for(view, outdated.size());
   if (!may_drop_one && view.group.desired < capacity) return resize_to(capacity);
-  const int64_t least = usual_size(view) - view.max_unavailable;
+  const int64_t least = usual_size(view) - (view.has_handovers ? 0 : view.max_unavailable);
   int64_t spare_ready = count_ready(view) - least;
   // An old node that is not ready may still run tasks, so it does not go before its turn either.
   int64_t spare = std::ssize(new_nodes(view, true)) + std::ranges::count_if(outdated, can_terminate) - least;
@@ -131,7 +128,8 @@ RollStep next_worker_step(const RollView& view, const std::vector<Node>& outdate
   std::string busy;
   for (const Node& node : outdated) {
     const bool ready = is_ready(view, node);
-    if (std::ssize(instances) >= spare || (ready && spare_ready <= 0)) break;
+    if (std::ssize(instances) >= spare || (ready && (spare_ready <= 0 || !view.awaited_disk.empty()))) break;
+    if (view.has_handovers && node.id != outdated.front().id) break;  // the new node is for that one
     if (!can_terminate(node) || (!ready && has_stage(view, node, NodeStage::kUnreported))) continue;
     if (view.with_runs.contains(node.id)) {
       busy = node.id + " runs " + view.with_runs.at(node.id);
@@ -155,6 +153,10 @@ RollStep refusal_step(std::string why) {
 }
 
 }  // namespace
+
+bool is_staying(const RollView& view, const std::string& id) {
+  return count_nodes(view, [&](const Node& node) { return node.id == id && !is_going(view, node); }) > 0;
+}
 
 bool is_down(const RollView& view, const Node& node) {
   if (view.voters) return !is_voter(view, node);
@@ -209,6 +211,9 @@ RollStep next_roll_step(const RollView& view) {
   }
   if (!empty.empty()) return replace_some(view, std::move(empty), outdated.size());
   if (!view.unknown.empty() && !group.nodes.empty()) return wait_for_nodes(view);
+  // A waiting disk may need the replacement of a node that does not work.
+  const bool may_help = view.in_handover.empty() && !outdated.empty() && !is_ready(view, outdated.front());
+  if (!view.awaited_disk.empty() && !may_help) return wait_because(view.awaited_disk);
   if (std::string why = unsettled(view); !why.empty()) return wait_because(std::move(why));
   if (!outdated.empty()) return view.voters ? next_member_step(view, outdated) : next_worker_step(view, outdated);
   if (count_ready(view) < group.desired) return wait_for_nodes(view);

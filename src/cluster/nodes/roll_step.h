@@ -35,6 +35,10 @@ struct RollView {
   std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"
   std::vector<std::string> to_go;                // instances that are to be replaced though they are up to date
   std::vector<std::string> asked;  // instances whose end was already asked for, and that may still be listed
+  std::set<std::string> without_disk;  // instances that have given their data disk away, and run no Docker
+  std::set<std::string> in_handover;   // instances that give or take one now
+  std::string awaited_disk;            // what a disk that has left its node waits for; empty if none does
+  bool has_handovers = false;          // to come. Each needs a new node of its own, in its zone
   int64_t max_unavailable = 1;
   int64_t max_surge = 0;        // nodes that may be there beyond the group's size; not for etcd
   std::optional<int64_t> size;  // that the group has when the roll is done; nothing: as now
@@ -50,8 +54,12 @@ struct RollStep {
 };
 
 // The nodes that new ones would differ from: of another version of the launch template, or launched before the
-// configuration changed; and those that are to go. Those that don't work come first, then the oldest.
+// configuration changed; and those that are to go, or have no data disk.
+// Those that don't work come first, then the oldest.
 std::vector<Node> outdated_nodes(const RollView& view);
+
+// Returns whether the instance is in the group, and is not being terminated.
+bool is_staying(const RollView& view, const std::string& id);
 
 // Returns whether the node is known to do no work: it has failed or is not registered, and has no tasks.
 bool is_down(const RollView& view, const Node& node);
