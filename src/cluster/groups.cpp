@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <nlohmann/json.hpp>
 
@@ -98,6 +99,50 @@ Task<Result<bool, aws::ApiError>> describe_instances(aws::Backend& backend, std:
   co_return true;
 }
 
+// Removes the size of the data disk from a version's LaunchTemplateData, and returns it.
+uint64_t take_data_size(Json& data) {
+  if (!data.contains("BlockDeviceMappings")) return 0;
+  for (Json& disk : data["BlockDeviceMappings"]) {
+    if (text_at(disk, "DeviceName") != kDataDevice || !disk.contains("Ebs")) continue;
+    const uint64_t gib = number_at(disk["Ebs"], "VolumeSize");
+    disk["Ebs"].erase("VolumeSize");
+    return gib;
+  }
+  return 0;
+}
+
+// Sets Node::has_grown. `wanted` is the group's LaunchTemplateData without the data disk's size. A node of which EC2
+// does not tell stays outdated.
+Task<void> find_grown_nodes(aws::Backend& backend, Group& group, Json wanted) {
+  std::set<std::string> versions;
+  for (const Node& node : group.outdated()) versions.insert(node.template_version);
+  if (versions.empty() || !has_data_disks(group.role)) co_return;
+  Json params = Json::object({{"LaunchTemplateId", group.template_id}, {"Versions", versions}});
+  const aws::ApiResult earlier =
+      co_await backend.client().call("ec2", "DescribeLaunchTemplateVersions", std::move(params));
+  if (!earlier) co_return;
+  Json instances = Json::array();
+  for (const Json& version : list_at(*earlier, "LaunchTemplateVersions")) {
+    Json data = object_at(version, "LaunchTemplateData");
+    if (take_data_size(data) >= group.data_gib || data != wanted) continue;
+    for (const Node& node : group.nodes) {
+      if (node.template_version == std::to_string(number_of(version, "VersionNumber"))) instances.push_back(node.id);
+    }
+  }
+  if (instances.empty()) co_return;
+  Json filtered = Json::object();
+  filtered["Filters"][0] = Json::object({{"Name", "attachment.instance-id"}, {"Values", std::move(instances)}});
+  const aws::ApiResult volumes = co_await backend.client().call_all("ec2", "DescribeVolumes", std::move(filtered));
+  if (!volumes) co_return;
+  for (const Json& volume : list_at(*volumes, "Volumes")) {
+    for (const Json& attachment : list_at(volume, "Attachments")) {
+      const auto node = std::ranges::find(group.nodes, text_at(attachment, "InstanceId"), &Node::id);
+      if (node != group.nodes.end() && text_at(attachment, "Device") == kDataDevice)
+        node->has_grown = number_at(volume, "Size") == group.data_gib;
+    }
+  }
+}
+
 // Resolves $Latest and $Default, and finds the image of the version.
 Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std::vector<Group>& groups) {
   for (Group& group : groups) {
@@ -111,12 +156,11 @@ Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std:
     Json versions = answer->value("LaunchTemplateVersions", Json::array());
     if (versions.empty()) continue;
     group.template_version = std::to_string(number_of(versions[0], "VersionNumber"));
-    const Json& data = object_at(versions[0], "LaunchTemplateData");
+    Json data = object_at(versions[0], "LaunchTemplateData");
     group.image_id = text_at(data, "ImageId");
     group.instance_type = text_at(data, "InstanceType");
-    for (const Json& disk : list_at(data, "BlockDeviceMappings")) {
-      if (text_at(disk, "DeviceName") == kDataDevice) group.data_gib = number_at(object_at(disk, "Ebs"), "VolumeSize");
-    }
+    group.data_gib = take_data_size(data);
+    co_await find_grown_nodes(backend, group, std::move(data));
   }
   co_return true;
 }

@@ -13,6 +13,11 @@ namespace terrace::cluster {
 
 inline constexpr const char* kDataDevice = "/dev/xvdc";  // in the launch template
 
+// Returns whether the nodes of a role keep the applications' volumes on that disk.
+inline bool has_data_disks(const std::string& role) {
+  return role == "worker" || role == "admiral";
+}
+
 struct Node {
   std::string id;  // i-...
   std::string role;
@@ -62,7 +67,8 @@ struct Group {
 };
 
 // The groups of a cluster, by role: those tagged Cluster = `cluster`, or, where `role` is given, the one of that role.
-// Sends one request for the groups, one for each 200 nodes, and one for each launch template.
+// Sends one request for the groups, one for each 200 nodes, and one for each launch template. A group
+// with nodes of earlier versions takes up to two more.
 Task<Result<std::vector<Group>, aws::ApiError>> read_groups(aws::Backend& backend, std::string cluster,
                                                             std::string role = {});
 

@@ -68,6 +68,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   run.plan("OperationTypePlan");
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
+  if (code == 0) run.show_disk_growth();
   if (code == 0 && !flags.out.empty() && !run.save(names)) code = 1;
   if (code == 0 && !run.show_data_loss()) code = 1;
   if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;
@@ -124,6 +125,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   run.plan("OperationTypeApply");
   int code = run.show_plans(listing);
   if (code == 0 && run.has_changes() && !run.show_node_changes()) code = 1;
+  if (code == 0) run.show_disk_growth();
   bool has_begun = false;
   const auto act = [&]() -> Status<> {
     if (flags.on_approval) TRY(flags.on_approval());
@@ -132,6 +134,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
     return run.apply(signals, run.gate());
   };
   if (code == 0 && run.has_work(listing)) code = run.pass_gate(act);
+  if (code == 0 && !context.check(run.grow_disks())) code = 1;
   if (code == 0 && run.plans().contains(cluster::kDatabaseStack) &&
       !context.check(cluster::warn_of_pending_changes(access, *run.plan_of(cluster::kDatabaseStack))))
     code = 1;

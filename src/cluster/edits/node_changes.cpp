@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "cluster/edits/uses.h"
+#include "cluster/nodes/disk_growth.h"
 #include "lang/members.h"
 #include "node/boot/bootstrap.h"
 #include "node/boot/ignition.h"
@@ -91,7 +92,7 @@ std::vector<NodeChange> node_changes(const std::map<std::string, const plan::Pla
         if (image != text_of(after, "image_id")) {
           node.image_before = image;
           node.image_after = text_of(after, "image_id");
-        } else {
+        } else if (!has_data_disks(stack) || !only_grows_data(before, after)) {
           node.changes_launch_template = true;
         }
       } else if (type == "aws_s3_object" && text_of(before, "key") == stack + "/ignition.json") {

@@ -1,9 +1,11 @@
 #include "cluster/nodes/disk_growth.h"
 
 #include <algorithm>
+#include <span>
 
 #include <fmt/format.h>
 
+#include "aws/provider/advice.h"
 #include "cluster/groups.h"
 #include "cluster/kept_disks.h"
 #include "cluster/wait.h"
@@ -15,14 +17,24 @@ namespace {
 
 constexpr Duration kGrowthTimeout = std::chrono::minutes(5);  // a new size usually shows within seconds
 
+std::span<const lang::Value> blocks_of(const lang::Value& object, const char* name) {
+  const lang::Value* blocks = object.has_content() ? object.find_attribute(name) : nullptr;
+  return blocks != nullptr && blocks->has_content() ? blocks->elements() : std::span<const lang::Value>();
+}
+
 // By device name.
 std::map<std::string, int64_t> disk_sizes_of(const lang::Value& launch_template) {
   std::map<std::string, int64_t> sizes;
-  for (const lang::Value& disk : lang::elements_of(launch_template, "block_device_mappings")) {
-    for (const lang::Value& ebs : lang::elements_of(disk, "ebs"))
+  for (const lang::Value& disk : blocks_of(launch_template, "block_device_mappings")) {
+    for (const lang::Value& ebs : blocks_of(disk, "ebs"))
       sizes[lang::text_of(disk, "device_name")] = lang::number_of(ebs, "volume_size");
   }
   return sizes;
+}
+
+// Returns 0 if the size is unknown.
+uint64_t data_gib_of(const lang::Value& launch_template) {
+  return static_cast<uint64_t>(disk_sizes_of(launch_template)[kDataDevice]);
 }
 
 // Returns the instance whose data disk the volume is or was last, or an empty string.
@@ -48,10 +60,6 @@ Error growth_failure(const DiskGrowth& disk, const std::string& cause) {
 
 }  // namespace
 
-uint64_t data_gib_of(const lang::Value& launch_template) {
-  return static_cast<uint64_t>(disk_sizes_of(launch_template)[kDataDevice]);
-}
-
 bool only_grows_data(const lang::Value& before, const lang::Value& after) {
   std::vector<std::string> changed = changed_attributes(before, after);
   std::erase_if(changed, [](const std::string& name) { return name == "latest_version" || name == "default_version"; });
@@ -64,7 +72,7 @@ bool only_grows_data(const lang::Value& before, const lang::Value& after) {
 DataSizes planned_data_sizes(const Plans& plans) {
   DataSizes sizes;
   for (const auto& [stack, plan] : plans) {
-    if ((stack != "worker" && stack != "admiral") || plan->mode != plan::Mode::kNormal) continue;
+    if (!has_data_disks(stack) || plan->mode != plan::Mode::kNormal) continue;
     for (const plan::ResourceChange& change : plan->changes) {
       const bool stays = change.action == plan::Action::kNoOp || change.action == plan::Action::kUpdate;
       if (!stays || plan->resource_of(change).address.type != "aws_launch_template") continue;
@@ -109,7 +117,7 @@ Status<> grow_disks(const Cluster& cluster, Reporter& reporter, std::vector<Disk
     nlohmann::json params = {{"VolumeId", disk.volume}, {"Size", disk.to_gib}};
     const aws::ApiResult asked =
         cluster.loop.run(cluster.aws().client().call("ec2", "ModifyVolume", std::move(params)));
-    if (!asked.ok()) refusals[disk.volume] = advised(asked.error()).detail;
+    if (!asked.ok()) refusals[disk.volume] = aws::with_advice(asked.error());
     // An interrupted run may have asked already.
     if (asked.ok() || asked.error().code == "IncorrectModificationState") awaited.insert(disk.volume);
   }

@@ -17,8 +17,6 @@ struct DiskGrowth {
 
 using DataSizes = std::map<std::string, uint64_t>;  // in GiB, by role
 
-// Returns the size of the data disk in an aws_launch_template, or 0 if that is unknown.
-uint64_t data_gib_of(const lang::Value& launch_template);
 // Returns whether a change of a launch template does nothing but grow the data disk.
 bool only_grows_data(const lang::Value& before, const lang::Value& after);
 

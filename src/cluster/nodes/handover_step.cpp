@@ -1,7 +1,6 @@
 #include "cluster/nodes/handover_step.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -41,11 +40,13 @@ HandoverState state_after_arrival(const RollHandover& handover, const AppsReport
 
 const Node* successor_of(const RollView& view, const DiskBook& book, const Node& old) {
   const std::vector<std::string> ready = new_nodes(view, true);
-  for (const Node& node : std::views::reverse(view.group.nodes)) {
-    if (node.zone == old.zone && std::ranges::count(ready, node.id) > 0 && book.disk_of(Place(node.id)) == nullptr)
-      return &node;
+  const auto has_disk = [&](const Node& node) { return book.disk_of(Place(node.id)) != nullptr; };
+  const Node* best = nullptr;
+  for (const Node& node : view.group.nodes) {
+    if (node.zone != old.zone || std::ranges::count(ready, node.id) == 0) continue;
+    if (best == nullptr || has_disk(*best) || !has_disk(node)) best = &node;
   }
-  return nullptr;
+  return best;
 }
 
 std::map<std::string, uint64_t> tasks_to_restart(const AppsReport& report, const std::string& instance) {
@@ -82,8 +83,6 @@ HandoverState handover_state(const RollHandover& handover, const RollView& view,
 std::string disk_wait_text(const KeptDisk& disk) {
   const std::string& from = disk.former == Place() ? disk.place.name : disk.former.name;
   std::string text = fmt::format("the disk of {} has not arrived", from);
-  if (disk.state == DiskState::kMoving)
-    text = fmt::format("the disk of {} goes to {} ({})", from, disk.move.successor, to_string(disk.move.step));
   if (disk.why.empty()) return text;
   return text + ". " + disk.why.substr(0, disk.why.find_last_not_of('.') + 1);
 }

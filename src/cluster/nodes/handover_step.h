@@ -8,7 +8,7 @@
 
 namespace terrace::cluster {
 
-// Returns the newest of the ready new nodes in the zone of `old` that have no kept disk, or null.
+// Returns the newest ready new node in the zone of `old`, or null. One without a kept disk comes first.
 const Node* successor_of(const RollView& view, const DiskBook& book, const Node& old);
 
 // Returns how many tasks each application runs that has a task or a volume on the instance.

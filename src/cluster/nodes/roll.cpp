@@ -180,10 +180,10 @@ class Roll {
     if (!moved.empty()) reporter_.say(move_list(losses_));
     if (const std::string text = disk_plan_text(disks_.plan()); !text.empty()) reporter_.say(text);
     if (volumes.empty()) return;
-    const char* after =
-        wants_backups(cluster_.values)
-            ? "A task whose volume has a backup then waits for a restore, and others start empty."
-            : "The tasks then start with empty volumes. To move them instead, set backups in cluster.tfvars.";
+    const char* after = wants_backups(cluster_.values)
+                            ? "Their tasks then wait for a restore, or for \"terrace apps volumes create\"."
+                            : "Their tasks then wait for \"terrace apps volumes create\". To move the volumes instead, "
+                              "set backups in cluster.tfvars.";
     const char* again = outdated.size() > 1 ? " A task that goes to another old node loses its volume again." : "";
     reporter_.say(fmt::format("This roll deletes data. {}{}\n{}", after, again, loss_list({.volumes = volumes})));
   }

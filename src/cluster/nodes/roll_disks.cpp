@@ -1,7 +1,6 @@
 #include "cluster/nodes/roll_disks.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -24,9 +23,12 @@ bool has_other_subnets(const std::string& subnets, const std::string& one) {
   return subnets != one && ("," + subnets + ",").find("," + one + ",") != std::string::npos;
 }
 
-bool is_seen_by_leader(const AppsReport& report, const std::string& id) {
-  const auto is_it = [&](const NodeUsage& each) { return each.instance == id && each.is_up && each.load; };
-  return !report.usage || std::ranges::any_of(report.usage->nodes, is_it);
+const DataJobReport* active_job_on(const AppsReport* report, const std::string& id) {
+  if (report == nullptr || !report->data) return nullptr;
+  const auto found = std::ranges::find_if(report->data->jobs, [&](const DataJobReport& job) {
+    return job.state == DataJobState::kActive && job.instances.contains(id);
+  });
+  return found == report->data->jobs.end() ? nullptr : &*found;
 }
 
 }  // namespace
@@ -144,23 +146,20 @@ Result<RollStep> RollDisks::before(RollStep step, Losses& losses) {
   if (step.kind != RollStep::Kind::kReplace) return step;
   for (const std::string& id : step.instances) {
     const Node& node = node_of(id);
-    if (hands_over(id)) {
-      if (const Node* successor = successor_of(parts_.view, parts_.book, node)) return begin_handover(node, *successor);
-      TRY(copy_instead(id, fmt::format("No new node without volumes is in its zone, {}.", node.zone), losses));
-    }
     // A job on a dead node would wait for this command.
-    if (!follows(id) || is_down(parts_.view, node) || recent_report() == nullptr) continue;
-    for (const DataJobReport& job : recent_report()->data.value_or(DataReport()).jobs) {
-      if (job.state == DataJobState::kActive && job.instances.contains(id)) return disk_wait(job.doing, true);
+    if (hands_over(id) || (follows(id) && !is_down(parts_.view, node))) {
+      if (const DataJobReport* job = active_job_on(recent_report(), id)) return disk_wait(job->doing, true);
     }
+    if (!hands_over(id)) continue;
+    if (const Node* successor = successor_of(parts_.view, parts_.book, node)) return begin_handover(node, *successor);
+    TRY(copy_instead(id, fmt::format("No new node is in its zone, {}.", node.zone), losses));
   }
   return step;
 }
 
 Result<RollStep> RollDisks::begin_handover(const Node& old, const Node& successor) {
   const AppsReport* report = recent_report();
-  if (report == nullptr || !is_seen_by_leader(*report, successor.id))
-    return disk_wait("the swarm leader has not reported " + successor.id);
+  if (report == nullptr) return disk_wait("the swarm leader does not report the volumes");
   const KeptDisk& disk = *parts_.book.disk_of(Place(old.id));
   if (const uint64_t gib = parts_.view.group.data_gib; disk.gib < gib) {
     const Status<> grown = parts_.effects.grow_disk({disk.volume, old.id, disk.gib, gib});

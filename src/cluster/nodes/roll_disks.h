@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "base/age.h"
 #include "cluster/edits/data_loss.h"
 #include "cluster/nodes/disk_plan.h"
 #include "cluster/nodes/handover_step.h"

@@ -136,12 +136,15 @@ class Effects final : public RollEffects {
     return user_.send([&] { world_.group.template_version = version; });
   }
   Result<std::string> use_configuration(const std::string&) override { return std::string(); }
-  Status<> resize(const Group&, GroupSize size) override {
+  Status<> resize(const Group&, GroupSize size, const std::string&) override {
     return user_.send([&] {
       world_.group.desired = size.desired;
       world_.group.max = size.max;
     });
   }
+  Status<> use_subnets(const Group&, const std::string&) override { return has_no_disks(); }
+  Status<> grow_disk(const DiskGrowth&) override { return has_no_disks(); }
+  Status<> send(const DiskRequest&) override { return has_no_disks(); }
   Status<> terminate(const std::string& id, bool is_extra) override {
     return user_.send([&] {
       for (GroupWorld::Instance& each : world_.instances) {
@@ -153,6 +156,11 @@ class Effects final : public RollEffects {
   }
 
  private:
+  Status<> has_no_disks() {
+    world_.require(false, "a roll without volumes has touched a disk or a subnet");
+    return {};
+  }
+
   GroupWorld& world_;
   Operator& user_;
 };

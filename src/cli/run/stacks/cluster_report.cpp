@@ -275,6 +275,30 @@ bool ClusterRun::show_node_changes() {
   return true;
 }
 
+void ClusterRun::show_disk_growth() {
+  if (interrupted_ || !flags_.listed_app.empty()) return;
+  const cluster::DataSizes sizes = cluster::planned_data_sizes(plans());
+  if (sizes.empty()) return;
+  const Status<> connected = access_.connect();
+  const Result<std::vector<cluster::DiskGrowth>> disks =
+      connected.ok() ? cluster::find_small_disks(access_.cluster(), sizes) : Failure{connected.error()};
+  if (!disks.ok())
+    return access_.reporter.caution("Cannot tell whether a data disk must grow. " + sentences_of(disks.error()));
+  if (disks->empty()) return;
+  data_sizes_ = sizes;
+  const std::string text = cluster::growth_text(*disks);
+  node_changes_text_ += text;
+  flags_.json ? access_.reporter.note(text) : context_.print(text);
+}
+
+Status<> ClusterRun::grow_disks() {
+  if (data_sizes_.empty()) return {};
+  if (!has_changes()) TRY(flags_.consent.ask(access_.reporter, {"Apply", "Do you want to grow these disks?"}));
+  // Nodes may have come and gone since the plan.
+  return cluster::grow_disks(access_.cluster(), access_.reporter,
+                             TRY(cluster::find_small_disks(access_.cluster(), data_sizes_)));
+}
+
 bool ClusterRun::show_data_loss() {
   const Result<cluster::Losses> losses = cluster::find_losses(access_, gate_.change().effects());
   if (!losses) return check(Failure{losses.error()});

@@ -19,6 +19,7 @@
 #include "cli/views/progress.h"
 #include "cli/views/run_view.h"
 #include "cluster/edits/data_loss.h"
+#include "cluster/nodes/disk_growth.h"
 #include "cluster/run/run.h"
 
 namespace terrace::cli {
@@ -63,6 +64,10 @@ class ClusterRun final : public cluster::StacksRun {
   int show_plans(Listing listing);
   // Prints the running nodes that the plans terminate, or leave with their old settings. Returns false after an error.
   bool show_node_changes();
+  // Prints the data disks that are smaller than the plans want them.
+  void show_disk_growth();
+  // Grows those disks, after the apply. Asks first if there was nothing else to approve.
+  Status<> grow_disks();
   // Prints the last lines of plans that delete data. Returns false after an error.
   bool show_data_loss();
   // The roles whose nodes -roll replaces after the apply, as show_node_changes() said.
@@ -143,6 +148,7 @@ class ClusterRun final : public cluster::StacksRun {
   StackErrors errors_;
   std::vector<std::string> roles_to_roll_;
   std::string node_changes_text_;
+  cluster::DataSizes data_sizes_;  // empty unless a disk is to grow
   Diagnostics data_loss_;
   std::map<std::string, std::unique_ptr<RunView>> views_;
   std::unique_ptr<Doing> planning_;     // while it is planned
