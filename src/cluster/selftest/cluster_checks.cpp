@@ -201,7 +201,7 @@ CheckResult ClusterChecks::replace(const std::string& role) {
   const aws::ApiResult terminated =
       host_.loop.run(cluster_.aws().client().call("autoscaling", "TerminateInstanceInAutoScalingGroup", params));
   if (!terminated) return check_failed(terminated.error());
-  const int64_t started_s = steps_.now_s();
+  terminated_s_ = steps_.now_s();
   std::optional<CheckResult> unread;
   // etcd's agent extends the hook while it waits for its successor.
   const Duration limit = kHookTimeout + (role == "etcd" ? node::Policy{}.extend_limit : kDeregistration);
@@ -215,7 +215,7 @@ CheckResult ClusterChecks::replace(const std::string& role) {
   if (!has_left)
     return check_failed(fmt::format("{} did not complete its lifecycle hook in {}", id, elapsed_text(limit)),
                         last_lines(cluster_.run({"nodes", "-console", id}).output, 40, ""));
-  const int64_t left_s = steps_.now_s() - started_s;
+  const int64_t left_s = steps_.now_s() - terminated_s_;
   if (auto failure = steps_.wait_until_healthy()) return *failure;
   if (auto failure = wait_for_write()) return *failure;
   return check_passed(fmt::format("The old node left its group after {}. With the new one, etcd has all writes",

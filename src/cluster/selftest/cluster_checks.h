@@ -24,6 +24,8 @@ class ClusterChecks {
   bool has_formed() const { return has_formed_; }
   // Returns the stacks whose last `up` has succeeded.
   const std::vector<std::string>& created() const { return created_; }
+  // Returns when a check last terminated a node, in seconds since 1970.
+  int64_t terminated_s() const { return terminated_s_; }
 
   CheckResult create();
   CheckResult healthy();
@@ -75,6 +77,7 @@ class ClusterChecks {
   std::vector<std::string> created_;
   int64_t writes_ = 0;  // the probe's count of writes, as last seen
   int64_t writes_before_snapshot_ = 0;
+  int64_t terminated_s_ = 0;
   std::string snapshot_;
 };
 

@@ -11,6 +11,7 @@ SelftestChecks::SelftestChecks(const Host& host, SelftestCluster& cluster, const
       cluster_(steps_, image),
       guide_(steps_),
       node_(steps_, image),
+      disk_(steps_, image),
       checks_(list_checks()) {}
 
 std::vector<std::string> SelftestChecks::stacks() {
@@ -55,7 +56,9 @@ std::vector<SelftestChecks::Check> SelftestChecks::list_checks() {
       {"https", of_cluster(&ClusterChecks::https), kNodes},
       {"databases", of_cluster(&ClusterChecks::databases), kAccount, {}, {"rds"}},
       {"reboot", of_node(&NodeChecks::reboot), kNodes},
+      {"keep-disk", [this] { return disk_.keep(); }, kNodes},
       {"replace-worker", replace_worker, kNodes, {"etcd-write"}},
+      {"disk-returns", [this] { return disk_.come_back(cluster_.terminated_s()); }, kNodes, {"keep-disk", "replace-worker"}},
       {"two-workers", of_cluster(&ClusterChecks::two_workers), kNodes, {"application"}},
       {"replace-etcd", of_cluster(&ClusterChecks::replace_etcd), kNodes, {"etcd-write"}},
       {"snapshot", of_cluster(&ClusterChecks::snapshot), kNodes, {"etcd-write"}},

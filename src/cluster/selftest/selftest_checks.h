@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/selftest/cluster_checks.h"
+#include "cluster/selftest/disk_checks.h"
 #include "cluster/selftest/guide_checks.h"
 #include "cluster/selftest/node_checks.h"
 
@@ -54,6 +55,7 @@ class SelftestChecks {
   ClusterChecks cluster_;
   GuideChecks guide_;
   NodeChecks node_;
+  DiskChecks disk_;
   std::vector<Check> checks_;
   std::set<std::string> passed_;
   std::string broken_by_;  // the check since whose failure the cluster does not work
