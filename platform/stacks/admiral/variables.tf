@@ -30,7 +30,7 @@ variable "admiral_instance_type" {
 }
 
 variable "admiral_disk_gib" {
-  description = "Volume sizes of each admiral node in GiB: root for the operating system, docker for images and containers, data for the services' data. Changes a running cluster: with a roll."
+  description = "Volume sizes of each admiral node in GiB: root for the operating system, docker for images and containers, data for the services' data. terrace up grows the data disks of running nodes to a larger data. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)

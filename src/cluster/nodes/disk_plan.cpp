@@ -111,9 +111,10 @@ std::string disk_plan_text(const DiskPlan& plan) {
   for (const std::string& instance : plan.too_large)
     text += fmt::format("The data disk of {} keeps its size. Only a copy makes it smaller.\n", instance);
   if (!plan.following.empty())
-    text += "These volumes stay on their data disk. Their services stop from the termination until another node has "
-            "it.\n" +
-            volume_lines(plan.following);
+    text +=
+        "These volumes stay on their data disk. Their services stop from the termination until another node has "
+        "it.\n" +
+        volume_lines(plan.following);
   return text;
 }
 

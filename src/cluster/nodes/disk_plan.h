@@ -14,11 +14,11 @@ inline constexpr uint64_t kMaxCopiedBytes = uint64_t{512} << 20U;
 
 // All members are by instance.
 struct DiskPlan {
-  NodeVolumes handed;                // to a new node, while the old one runs
-  std::set<std::string> copyable;    // those of `handed` that can be copied if the handover fails
-  NodeVolumes stopped;               // their other tasks: "shop web.1"
-  std::set<std::string> too_large;   // those of `handed` whose disks are larger than a new node's
-  NodeVolumes following;             // to another node, after the termination
+  NodeVolumes handed;               // to a new node, while the old one runs
+  std::set<std::string> copyable;   // those of `handed` that can be copied if the handover fails
+  NodeVolumes stopped;              // their other tasks: "shop web.1"
+  std::set<std::string> too_large;  // those of `handed` whose disks are larger than a new node's
+  NodeVolumes following;            // to another node, after the termination
 };
 
 // Returns those of an instance's volumes that outlive it. `now` is in seconds since 1970.

@@ -117,7 +117,8 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
   co_return std::string();
 }
 
-Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size, std::string subnets) {
+Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size,
+                                         std::string subnets) {
   Json params = Json::object(
       {{"AutoScalingGroupName", std::move(group)}, {"DesiredCapacity", size.desired}, {"MaxSize", size.max}});
   if (!subnets.empty()) params["VPCZoneIdentifier"] = std::move(subnets);

@@ -35,6 +35,7 @@ Task<Result<std::string, aws::ApiError>> use_configuration(aws::Backend& backend
                                                            std::string version_id);
 
 // Also sets the subnets, unless `subnets` is empty.
-Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size, std::string subnets = {});
+Task<Status<aws::ApiError>> resize_group(aws::Backend& backend, std::string group, GroupSize size,
+                                         std::string subnets = {});
 
 }  // namespace terrace::cluster

@@ -315,9 +315,9 @@ class Roll {
 
   Status<> hand_back() {
     const RollHandover& handover = record_.handover.value();
-    reporter_.event({{"type", "hand_back"}, {"instance", handover.to}, {"successor", handover.from}},
-                    fmt::format("{} within {}: handing the disk back to {}", reason_, timeout_text(wait_.timeout),
-                                handover.from));
+    reporter_.event(
+        {{"type", "hand_back"}, {"instance", handover.to}, {"successor", handover.from}},
+        fmt::format("{} within {}: handing the disk back to {}", reason_, timeout_text(wait_.timeout), handover.from));
     return disks_.hand_back();
   }
 
@@ -447,12 +447,9 @@ class Roll {
     if (std::exchange(record_.handover, std::nullopt)) TRY(save_record());
     TRY(restore_size());
     if (!failed_.empty())
-      return fail_with(
-          Error::kOther, "The first new node did not become ready",
-          fmt::format(
-              "{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
-              before_ ? rollback_text()
-                      : ""));
+      return fail_with(Error::kOther, "The first new node did not become ready",
+                       fmt::format("{} was terminated, and the old nodes keep running.{}", fmt::join(failed_, ", "),
+                                   before_ ? rollback_text() : ""));
     nlohmann::ordered_json event = {{"type", "done"}, {"replaced", replaced_}};
     std::string text = replaced_ == 0
                            ? fmt::format("All nodes of {} are up to date", view_.group.name)

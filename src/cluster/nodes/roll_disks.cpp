@@ -54,7 +54,9 @@ Status<> RollDisks::make_plan(NodeVolumes& lost, NodeVolumes& moved) {
   }
   plan_ = plan_disks(parts_.view, parts_.book, parts_.apps, now(), lost, moved);
   const Group& group = parts_.view.group;
-  const auto narrows = [&](const auto& each) { return has_other_subnets(group.subnets, node_of(each.first).subnet_id); };
+  const auto narrows = [&](const auto& each) {
+    return has_other_subnets(group.subnets, node_of(each.first).subnet_id);
+  };
   if (std::ranges::count(group.suspended, "AZRebalance") > 0 || std::ranges::none_of(plan_.handed, narrows)) return {};
   return refuse("The nodes of " + group.role + " cannot be rolled",
                 fmt::format("The new node must start in the zone of a data disk. AWS would then terminate nodes in "
@@ -167,8 +169,9 @@ Result<RollStep> RollDisks::begin_handover(const Node& old, const Node& successo
     if (!grown.ok()) parts_.reporter.warn(grown.error().message, grown.error().detail);
   }
   TRY(request({.request = "", .from = old.id, .to = successor.id, .tasks = tasks_to_restart(*report, old.id)}));
-  parts_.reporter.event({{"type", "hand_over"}, {"instance", old.id}, {"successor", successor.id}, {"volume", disk.volume}},
-                        fmt::format("handing the data disk of {} to {}", old.id, successor.id));
+  parts_.reporter.event(
+      {{"type", "hand_over"}, {"instance", old.id}, {"successor", successor.id}, {"volume", disk.volume}},
+      fmt::format("handing the data disk of {} to {}", old.id, successor.id));
   return disk_wait("the swarm leader has not begun to hand over the disk of " + old.id);
 }
 

@@ -16,7 +16,7 @@ bool is_outdated(const RollView& view, const Node& node) {
   const bool of_another_configuration =
       node.launched_s != 0 && node.launched_s < view.config_changed_s && !view.configured.contains(node.id);
   return view.group.is_outdated(node) || of_another_configuration || contains(view.to_go, node.id) ||
- view.without_disk.contains(node.id);
+         view.without_disk.contains(node.id);
 }
 
 bool is_going(const RollView& view, const Node& node) {
@@ -97,7 +97,8 @@ std::string unsettled(const RollView& view) {
     return fmt::format("tasks of {} have not started again", fmt::join(view.short_of_tasks, ", "));
   // A member whose instance is gone counts for the quorum until it is removed: with one more gone it may be lost.
   for (const std::string& member : view.members) {
-    if (!is_staying(view, member)) return "etcd still lists " + member + " as a member, although that instance was terminated";
+    if (!is_staying(view, member))
+      return "etcd still lists " + member + " as a member, although that instance was terminated";
   }
   return {};
 }

@@ -34,7 +34,7 @@ struct RollView {
   std::optional<std::set<std::string>> prepared;
   std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"
   std::vector<std::string> to_go;                // instances that are to be replaced though they are up to date
-  std::vector<std::string> asked;  // instances whose end was already asked for, and that may still be listed
+  std::vector<std::string> asked;      // instances whose end was already asked for, and that may still be listed
   std::set<std::string> without_disk;  // instances that have given their data disk away, and run no Docker
   std::set<std::string> in_handover;   // instances that give or take one now
   std::string awaited_disk;            // what a disk that has left its node waits for; empty if none does

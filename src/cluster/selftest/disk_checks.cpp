@@ -42,7 +42,8 @@ std::string disk_step_times(const std::vector<DiskEvent>& events, const std::str
     const bool has_arrived = event.kind == "arrived";
     if (event.instance != instance || (!has_arrived && step_after(event.kind) == nullptr)) continue;
     // The leader's clock is not this machine's.
-    times.push_back(fmt::format("{} {}", step, elapsed_text(std::chrono::seconds(std::max(event.time, since) - since))));
+    times.push_back(
+        fmt::format("{} {}", step, elapsed_text(std::chrono::seconds(std::max(event.time, since) - since))));
     if (has_arrived) return joined(times);
     step = step_after(event.kind);
     since = event.time;
@@ -60,8 +61,9 @@ std::optional<CheckResult> DiskChecks::wait_for_book(const std::string& what,
   });
   if (!has_come) return check_failed(has_come.error());
   if (*has_come) return std::nullopt;
-  return check_failed(fmt::format("The swarm's leader did not report {} within {}", what, elapsed_text(steps_.timeout())),
-                      cluster.run({"status", "-check"}).output + cluster.run({"events", "-tail=20"}).output);
+  return check_failed(
+      fmt::format("The swarm's leader did not report {} within {}", what, elapsed_text(steps_.timeout())),
+      cluster.run({"status", "-check"}).output + cluster.run({"events", "-tail=20"}).output);
 }
 
 CheckResult DiskChecks::keep() {
@@ -80,7 +82,8 @@ CheckResult DiskChecks::keep() {
   note_ = steps_.host.random.uuid();
   const CommandRun written = steps_.run_task(kDiskApp, "keeper", fmt::format("echo {} >/data/note; sync", note_));
   if (written.code != 0) return written.failure();
-  return wait_for_book("a kept disk", [&](const DiskBook& book) { return book.at_risk(worker_, {"disk_data"}).empty(); })
+  return wait_for_book("a kept disk",
+                       [&](const DiskBook& book) { return book.at_risk(worker_, {"disk_data"}).empty(); })
       .value_or(check_passed("EC2 shows that the worker's data disk outlives it"));
 }
 

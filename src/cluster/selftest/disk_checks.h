@@ -24,7 +24,8 @@ class DiskChecks {
 
  private:
   // Polls the swarm leader's book. Returns the failed check, or nullopt once `is_done` holds.
-  std::optional<CheckResult> wait_for_book(const std::string& what, const std::function<bool(const DiskBook&)>& is_done);
+  std::optional<CheckResult> wait_for_book(const std::string& what,
+                                           const std::function<bool(const DiskBook&)>& is_done);
 
   SelftestSteps& steps_;
   std::string image_;

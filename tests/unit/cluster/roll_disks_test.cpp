@@ -96,8 +96,8 @@ class DiskWorld final : public World {
     log.push_back(fmt::format("hand {} to {}", request.instance, request.successor));
     KeptDisk* disk = disk_in(request.instance);
     const auto successor = std::ranges::find(group.nodes, request.successor, &Node::id);
-    const bool fits = !refuses && disk != nullptr && disk->state == DiskState::kKept && successor != group.nodes.end() &&
-                      successor->zone == disk->zone && is_empty(*successor);
+    const bool fits = !refuses && disk != nullptr && disk->state == DiskState::kKept &&
+                      successor != group.nodes.end() && successor->zone == disk->zone && is_empty(*successor);
     book.outcomes[request.id] = {!fits, fits ? "" : "The leader refuses."};
     if (fits) begin_move(*disk, *successor, request.id);
     store_book();
@@ -204,7 +204,8 @@ class DiskWorld final : public World {
   }
 
   void tick() override {
-    std::erase_if(group.nodes, [&](const Node& each) { return ended_.contains(each.id) && now_s() - ended_.at(each.id) > 15; });
+    std::erase_if(group.nodes,
+                  [&](const Node& each) { return ended_.contains(each.id) && now_s() - ended_.at(each.id) > 15; });
     const int64_t staying = std::ranges::count(group.nodes, "InService", &Node::lifecycle);
     require(staying <= group.desired, "Auto Scaling has to choose a node");
     if (staying < group.desired && now_s() % 4 == 0) launch();

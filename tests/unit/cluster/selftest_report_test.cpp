@@ -10,9 +10,9 @@ namespace terrace::cluster {
 namespace {
 
 TEST(SelftestReport, HasTheTimeOfEachStepOfADisk) {
-  std::vector<DiskEvent> events = {{90, "kept", "vol-1", "i-1", ""},     {104, "waiting", "vol-1", "i-1", ""},
-                                   {150, "free", "vol-1", "i-1", ""},    {150, "clear", "vol-1", "i-1", ""},
-                                   {151, "attach", "vol-7", "i-7", ""},  {158, "attach", "vol-1", "i-1", ""},
+  std::vector<DiskEvent> events = {{90, "kept", "vol-1", "i-1", ""},      {104, "waiting", "vol-1", "i-1", ""},
+                                   {150, "free", "vol-1", "i-1", ""},     {150, "clear", "vol-1", "i-1", ""},
+                                   {151, "attach", "vol-7", "i-7", ""},   {158, "attach", "vol-1", "i-1", ""},
                                    {160, "retiring", "vol-0", "i-1", ""}, {161, "mount", "vol-1", "i-1", ""}};
   EXPECT_EQ(disk_step_times(events, "i-1", 100), "");
   events.push_back({170, "arrived", "vol-1", "i-1", ""});

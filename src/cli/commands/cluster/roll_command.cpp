@@ -34,7 +34,8 @@ int roll_command(Context& context, const Arguments& arguments) {
   Duration timeout{-1};
   Flags flags("roll [options] ROLE",
               "Replaces the nodes of a role that have an old launch template or configuration. A new node is started "
-              "first, and an old one is terminated when the new one is ready. Its volumes move before that: small ones are copied, and large ones go with their data disk. Nodes that "
+              "first, and an old one is terminated when the new one is ready. Its volumes move before that: small ones "
+              "are copied, and large ones go with their data disk. Nodes that "
               "don't work are replaced "
               "first. etcd's members are replaced one at a time, never below the quorum. If the first new node does "
               "not become ready, the role is rolled back to the previous image and configuration. After an "
