@@ -32,9 +32,11 @@ const KeptDisk* DiskBook::disk_of(const Place& place) const {
 
 std::set<std::string> DiskBook::at_risk(const std::string& instance, std::set<std::string> volumes) const {
   const KeptDisk* disk = disk_of(Place(instance));
-  if (disk == nullptr || !disk->has_copies() || !disk->is_protected) return volumes;
+  // A node that has given its disk away is still remembered with the volumes that were on it.
+  const bool has_no_disk = disk == nullptr && orders.contains(instance) && orders.at(instance).volume.empty();
+  if (!has_no_disk && (disk == nullptr || !disk->has_copies() || !disk->is_protected)) return volumes;
   std::erase_if(volumes, [&](const std::string& each) {
-    return !disk->outside.contains(each) && (!each.starts_with('/') || is_on_data_disk(each));
+    return (has_no_disk || !disk->outside.contains(each)) && (!each.starts_with('/') || is_on_data_disk(each));
   });
   return volumes;
 }

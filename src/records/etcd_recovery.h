@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "records/document.h"
+#include "records/etcd.h"
 
 namespace terrace::inline records {
 
@@ -31,7 +33,7 @@ struct RestoreWait {
   bool operator==(const RestoreWait&) const = default;
 };
 
-// It is stored before the marker is replaced. So it has happened only if the marker has reached its generation.
+// It is stored before the marker is replaced, which may not happen.
 struct AutomaticRestore {
   uint64_t generation = 0;
   int64_t time = 0;
@@ -40,6 +42,10 @@ struct AutomaticRestore {
   std::set<std::string> passed_over = {};  // newer snapshots that did not load
   bool has_served = false;                 // its cluster has had a leader
   bool operator==(const AutomaticRestore&) const = default;
+
+  bool has_happened(const std::optional<Marker>& marker) const {
+    return has_served || (marker && marker->generation == generation && marker->seed == instance);
+  }
 };
 
 struct EtcdRecovery {

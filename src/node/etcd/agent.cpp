@@ -29,7 +29,12 @@ std::string new_token(Random& random) {
 }  // namespace
 
 EtcdAgent::EtcdAgent(const AgentEffects& effects, Policy policy, Identity me)
-    : effects_(effects), policy_(policy), me_(std::move(me)) {}
+    : effects_(effects), policy_(policy), me_(std::move(me)),
+      recovery_({effects.etcd, effects.store, effects.groups, effects.log, [this] { return aws_time(); }}, policy_) {}
+
+Duration EtcdAgent::aws_time() const {
+  return effects_.clock.wall() + (effects_.clock_offset ? effects_.clock_offset() : Duration{0});
+}
 
 Task<void> EtcdAgent::run() {
   while (!ended_) {
@@ -250,6 +255,7 @@ Task<void> EtcdAgent::observe() {
   view_.saw_forming = saw_forming_;
   view_.no_quorum_for = view_.now - *no_quorum_since_;
   if (view_.cluster) co_await observe_members();
+  view_.plan = co_await recovery_.plan(&view_);
 }
 
 Task<void> EtcdAgent::observe_group() {
@@ -367,15 +373,21 @@ Task<void> EtcdAgent::seed() {
   co_await start(how);
 }
 
-Task<void> EtcdAgent::restore_data() {
+Task<Status<>> EtcdAgent::restore_data(uint64_t generation, std::string request, std::string snapshot) {
   Record record;
   record.instance = me_.instance;
   record.token = new_token(effects_.random);
-  record.generation = view_.marker->generation;
+  record.generation = generation;
   record.phase = Phase::kSeeding;
-  record.restore = view_.marker->restore;
-  const std::string snapshot = view_.marker->snapshot;
-  check(co_await effects_.process.restore(record, snapshot));
+  record.restore = std::move(request);
+  return effects_.process.restore(std::move(record), std::move(snapshot));
+}
+
+Task<void> EtcdAgent::recover() {
+  const std::string snapshot = view_.plan->snapshot;
+  const Status<> restored = co_await restore_data(view_.marker->generation + 1, snapshot, snapshot);
+  check(restored);
+  if (!restored.ok()) recovery_.note_failure(snapshot, restored.error().code);
 }
 
 Task<void> EtcdAgent::commit() {
@@ -385,6 +397,11 @@ Task<void> EtcdAgent::commit() {
   if (const Status<> status = effects_.process.write_record(record); !status.ok()) {
     failed(status.error().message);
     co_return;
+  }
+  if (view_.plan) {
+    const Status<> announced = co_await recovery_.announce(&view_);
+    check(announced);
+    if (!announced.ok()) co_return;
   }
   Marker marker;
   marker.token = record.token;
@@ -544,7 +561,14 @@ Task<void> EtcdAgent::perform(Action action) {
       co_await seed();
       break;
     case Kind::kRestoreData:
-      co_await restore_data();
+      check(co_await restore_data(view_.marker->generation, view_.marker->restore, view_.marker->snapshot));
+      break;
+    case Kind::kRecover:
+      co_await recover();
+      break;
+    case Kind::kPassOver:
+      recovery_.note_failure(view_.record->restore, Error::kDamaged);
+      check(co_await effects_.process.put_aside());
       break;
     case Kind::kStartPrivately: {
       how.privately = true;
@@ -599,6 +623,7 @@ Task<void> EtcdAgent::perform(Action action) {
 // The leader's node tells the other kinds of nodes where the members are.
 Task<void> EtcdAgent::publish() {
   if (!view_.cluster || !view_.store_answers || !view_.answers || status_.leader != status_.member_id) co_return;
+  co_await recovery_.settle(&view_);
   std::vector<Member> members;
   for (const Member& each : view_.cluster->members)
     if (!each.name.empty() && !each.learner) members.push_back(each);

@@ -12,6 +12,7 @@
 #include "node/etcd/cluster_groups.h"
 #include "node/etcd/effects.h"
 #include "node/etcd/membership.h"
+#include "node/etcd/recovery.h"
 #include "node/runtime/warn_once.h"
 
 namespace terrace::node {
@@ -33,6 +34,7 @@ struct AgentEffects {
   Log& log;
   // Whether this node, which is to go, has a place in the swarm of its containers still.
   std::function<bool()> in_swarm = {};
+  std::function<Duration()> clock_offset = {};  // how far AWS's clock is ahead
 };
 
 struct Identity {
@@ -73,7 +75,8 @@ class EtcdAgent {
   Task<void> perform(Action action);
   Task<void> report();
   Task<void> seed();
-  Task<void> restore_data();
+  Task<Status<>> restore_data(uint64_t generation, std::string request, std::string snapshot);
+  Task<void> recover();
   Task<void> commit();
   Task<void> write_marker(Marker marker, std::string etag);
   Task<void> confirm();
@@ -91,12 +94,14 @@ class EtcdAgent {
   Task<void> publish();
   Task<void> back_up(Action action);
   Task<void> start(EtcdStart how);
+  Duration aws_time() const;
   void failed(const std::string& what);
   void check(const Status<>& status);
 
   AgentEffects effects_;
   Policy policy_;
   Identity me_;
+  Recovery recovery_;
   bool ended_ = false;
   View view_;  // the look that is under way
   View seen_;  // the last whole one

@@ -63,7 +63,8 @@ class EtcdProcess {
   virtual bool serves_privately() = 0;
   // Moves data and record away; one earlier set is kept.
   virtual Task<Status<>> put_aside() = 0;
-  // Makes data out of the snapshot `key` of the store for a cluster of this node alone, under `record`.
+  // Makes data out of the snapshot `key` of the store for a cluster of this node alone, under `record`. Fails with
+  // kNotFound if it can't be downloaded, and with kDamaged if etcdutl refuses it.
   virtual Task<Status<>> restore(Record record, std::string key) = 0;
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "node/etcd/snapshots.h"
+
 namespace terrace::node {
 
 bool Instance::leaving() const {
@@ -65,6 +67,10 @@ const char* to_string(Action::Kind kind) {
       return "seed";
     case Kind::kRestoreData:
       return "restore-data";
+    case Kind::kRecover:
+      return "recover";
+    case Kind::kPassOver:
+      return "pass-over";
     case Kind::kStartPrivately:
       return "start-privately";
     case Kind::kCommit:
@@ -310,6 +316,7 @@ class Decision {
     if (view_.has_data && view_.record && policy_.marked_cluster_only) {
       if (view_.record->token != marker.token) {
         if (!policy_.never_form_again && is_seeding()) return go_on_seeding();
+        if (is_recovering(marker)) return go_on_recovering();
         if (is_member_data() && policy_.keep_member_data) return serve_beside(marker);
         return discard("etcd/cluster.json names a different cluster than this node's data");
       }
@@ -318,6 +325,33 @@ class Decision {
     if (view_.has_data) return member(marker, "waiting for a quorum");
     if (view_.running) return act(Kind::kStop, "this node's etcd data is lost");
     return join(marker);
+  }
+
+  // An automatic restore leaves the marker alone until its etcd runs. So one that fails has changed nothing.
+  bool is_recovering(const Marker& marker) const {
+    return is_seeding() && snapshot_time(view_.record->restore) && view_.record->generation == marker.generation + 1;
+  }
+
+  bool may_recover() const { return policy_.restore_by_itself && view_.plan && view_.plan->hold == RestoreHold::kNone; }
+
+  // The instances take turns in the order of their IDs. The marker takes only one of two that have restored.
+  Action recover() const {
+    if (view_.group->find(view_.me) == nullptr) return wait("the group does not list this instance");
+    const auto earlier = std::ranges::count_if(
+        view_.group->instances, [&](const Instance& each) { return !each.leaving() && each.id < view_.me; });
+    if (view_.plan->allowed_for < earlier * policy_.restore_notice)
+      return wait("another instance may be restoring a snapshot");
+    return act(Kind::kRecover, "every instance with etcd's data is terminated: restoring " + view_.plan->snapshot);
+  }
+
+  Action go_on_recovering() const {
+    if (view_.marked_cluster_answers) return discard("the cluster responds again");
+    if (!view_.plan) return wait("checking whether the restore may go on");
+    if (!may_recover() || view_.plan->snapshot != view_.record->restore)
+      return discard("the restore of " + view_.record->restore + " may not go on");
+    if (view_.plan->silent_for >= policy_.load_patience)
+      return act(Kind::kPassOver, "etcd does not run on " + view_.record->restore);
+    return go_on_seeding();
   }
 
   bool answers_for(const Marker& marker) const {
@@ -394,6 +428,7 @@ class Decision {
       if (!policy_.never_form_again) return act(Kind::kSeed, "no member responds");
       if (view_.other_cluster_answers)
         return wait(std::string("the running cluster is not the one in etcd/cluster.json: ") + kCure);
+      if (may_recover()) return recover();
       if (view_.no_quorum_for < (view_.saw_forming ? policy_.forming_patience : policy_.quorum_patience))
         return wait("waiting for the cluster to respond");
       return wait(

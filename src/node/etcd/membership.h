@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "node/runtime/reason.h"
 #include "records/etcd.h"
+#include "records/etcd_recovery.h"
 
 namespace terrace::node {
 
@@ -30,7 +31,7 @@ struct Record {
   uint64_t cluster_id = 0;  // 0 while not known
   uint64_t member_id = 0;
   Phase phase = Phase::kMember;
-  std::string restore;  // the restore request that these data were made for; empty for none
+  std::string restore;  // the restore request that these data were made for, or an automatic restore's snapshot
   bool operator==(const Record&) const = default;
 };
 
@@ -79,6 +80,7 @@ struct Policy {
   Duration swarm_patience = std::chrono::seconds(90);   // how long of it the swarm may take
   Duration restore_patience = std::chrono::minutes(5);  // for each instance that may restore before this one
   Duration restore_notice = std::chrono::seconds(15);   // for those of them that have not reported the request
+  Duration load_patience = std::chrono::minutes(1);  // for etcd to respond on the data of an automatic restore
   // The only member extends its lifecycle hook this often, and for this long. AWS allows 100 times the hook's timeout.
   Duration extend_interval = std::chrono::seconds(30);
   Duration extend_limit = std::chrono::minutes(30);
@@ -107,6 +109,12 @@ struct Policy {
   bool extend_for_successor_only = true;
   bool idle_when_steady = true;
   bool idle_only_when_all_respond = true;
+  bool restore_by_itself = true;
+  bool restore_needs_evidence = true;
+  bool restore_obeys_pauses = true;
+  bool limit_restores = true;
+  bool pass_over_bad_snapshots = true;
+  bool note_former_members = true;
 };
 
 // Counts how long each instance has been missing from the group's listing.
@@ -129,6 +137,14 @@ class Absences {
   };
   std::map<std::string, Absence> absent_;
   Duration last_{0};
+};
+
+// Whether this node may restore a snapshot without an operator (node/etcd/recovery.h).
+struct RestorePlan {
+  RestoreHold hold = RestoreHold::kOther;
+  std::string snapshot;
+  Duration allowed_for{0};
+  Duration silent_for{0};  // of the etcd on the restored data
 };
 
 // Everything the decision looks at. What could not be learned is absent.
@@ -164,6 +180,7 @@ struct View {
   bool saw_forming = false;  // the marker named no cluster yet, and none has answered since
   std::set<uint64_t> stuck;  // learners that have held their place for too long
   Duration restore_for{0};   // how long the marker has asked for its restore
+  std::optional<RestorePlan> plan;
 
   bool may_be_terminating = false;  // instance metadata says so, or does not answer
   bool terminating = false;         // my instance is about to be terminated
@@ -181,6 +198,8 @@ struct Action {
     kReport,       // write my report
     kSeed,         // record and start a new cluster, privately
     kRestoreData,  // make data from the marker's snapshot
+    kRecover,  // make data from the plan's snapshot
+    kPassOver,  // etcd does not run on them
     kStartPrivately,
     kCommit,         // write the marker for what I seeded
     kConfirm,        // the marker names what I seeded: record it, and stop the private etcd

@@ -98,6 +98,7 @@ Task<Status<>> NodeObserver::read_registry(RepairView* view, const Nodes* nodes)
     if (found == nodes->end() || found->second->role == "etcd") continue;
     found->second->works = true;
     found->second->disk_fault = disk_fault_of(machine.condition);
+    found->second->has_full_disk = machine.condition.has(problem_code::kDiskFull);
     // It runs its applications outside of the swarm, where their data cannot be seen.
     if (has_swarm() && !machine.metadata.contains("containers")) view->volumes[machine.id].insert("/opt/data");
   }
@@ -173,7 +174,10 @@ Task<void> NodeObserver::probe(RepairNode* node) {
   if (!response.ok()) co_return;
   node->agent = AgentProbe::kResponded;
   node->works = is_registered;
-  if (is_worker) node->disk_fault = disk_fault_of(read_condition(checked_json(response->body)));
+  if (!is_worker) co_return;
+  const NodeCondition condition = read_condition(checked_json(response->body));
+  node->disk_fault = disk_fault_of(condition);
+  node->has_full_disk = condition.has(problem_code::kDiskFull);
 }
 
 // Sends no request unless a node has failed.

@@ -176,6 +176,18 @@ class RepairDecision {
     return view_.swarm_responds && (!is_member_node(node) || others > view_.managers / 2);
   }
 
+  // Returns whether a replacement would lose data, or take a faulty disk to the next node.
+  bool needs_its_volumes(const RepairNode& node) const {
+    const auto volumes = view_.volumes.find(node.id);
+    if (volumes == view_.volumes.end()) return false;
+    if (!policy_.trust_kept_disks || !view_.disks || !view_.disks->at_risk(node.id, volumes->second).empty())
+      return true;
+    const KeptDisk* disk = view_.disks->disk_of(Place(node.id));
+    if (disk == nullptr) return false;  // it has given its disk away
+    const bool is_faulty = !node.disk_fault.empty() || node.has_full_disk.value_or(false);
+    return !disk->outside.empty() || (policy_.keep_faulty_disks && is_faulty);
+  }
+
   // Returns the first rule that protects the node. Those that need an operator come before those that pass with time.
   RepairHold hold_of(const RepairNode& node) const {
     const RepairGroup& group = view_.groups.at(node.role);
@@ -185,7 +197,9 @@ class RepairDecision {
     if (node.id == view_.me || shows_life(policy_, node)) return RepairHold::kResponds;
     if (policy_.wait_for_outages && outages_.covers(node)) return RepairHold::kOutage;
     if (policy_.wait_for_reboots && node.is_rebooting) return RepairHold::kRebooting;
-    if (policy_.keep_volumes && view_.volumes.contains(node.id)) return RepairHold::kVolumes;
+    if (policy_.wait_for_handovers && view_.disks && view_.disks->is_in_handover(node.id)) return RepairHold::kHandover;
+    if (policy_.keep_volumes && needs_its_volumes(node)) return RepairHold::kVolumes;
+    if (policy_.wait_for_handovers && !is_member && !view_.disks) return RepairHold::kDataUnknown;
     if (policy_.keep_swarm_quorum && !swarm_allows(node)) return RepairHold::kSwarmQuorum;
     if (node.agent == AgentProbe::kNotSent) return RepairHold::kQueued;
     if (policy_.keep_unwatched && !is_member && !node.is_watched && !node.never_ran) return RepairHold::kDataUnknown;
@@ -240,7 +254,7 @@ void RepairTimers::observe(const RepairPolicy& policy, const RepairRecord& recor
   for (RepairNode& node : view->nodes) {
     NodeTimers& timers = next[node.id] = nodes_[node.id];
     if (!node.has_failed()) {
-      timers = {true, std::nullopt, now};
+      timers = {true, timers.has_full_disk, std::nullopt, now};
     } else if (!timers.failed) {
       timers.failed = timers.lifeless = now;
     }
@@ -250,6 +264,7 @@ void RepairTimers::observe(const RepairPolicy& policy, const RepairRecord& recor
                             (policy.wait_for_restores && view->is_restoring) ||
                             (policy.keep_swarm_quorum && view->has_swarm && !view->swarm_responds);
     if (is_excused) timers.lifeless = now;
+    node.has_full_disk = timers.has_full_disk = node.has_full_disk.value_or(timers.has_full_disk);
     node.was_healthy = timers.was_healthy;
     node.failed_for = now - timers.failed.value_or(now);
     node.lifeless_for = now - timers.lifeless;

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "node/etcd/membership.h"
+#include "records/disks.h"
 #include "records/repairs.h"
 
 namespace terrace::node {
@@ -34,6 +35,9 @@ struct RepairPolicy {
   bool wait_for_outages = true;
   bool wait_for_reboots = true;
   bool keep_volumes = true;
+  bool trust_kept_disks = true;
+  bool keep_faulty_disks = true;
+  bool wait_for_handovers = true;
   bool keep_unwatched = true;
   bool obey_the_group = true;
   bool stop_after_failure = true;
@@ -53,6 +57,7 @@ struct RepairNode : Instance {
   // A member works if its etcd responds and has a leader. Another node works if it is in the registry.
   bool works = false;
   std::string disk_fault;  // from the node's own response, or a member's object in the bucket
+  std::optional<bool> has_full_disk;  // the same. RepairTimers completes it with a silent node's last word
   bool is_voter = false;
   bool is_rebooting = false;  // holds a reboot lock
 
@@ -86,6 +91,7 @@ struct RepairView {
   std::map<std::string, RepairGroup> groups;  // by role
   std::vector<RepairNode> nodes;
   NodeVolumes volumes;
+  std::optional<DiskBook> disks = DiskBook();  // read only if a node has failed; nullopt if that was not possible
 
   int voters = 0;
   bool is_restoring = false;
@@ -109,6 +115,7 @@ class RepairTimers {
 
   struct NodeTimers {
     bool was_healthy = false;
+    bool has_full_disk = false;
     std::optional<Duration> failed;
     Duration lifeless{0};
   };

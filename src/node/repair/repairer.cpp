@@ -19,6 +19,10 @@ bool is_unsettled(const RepairRecord& record) {
          std::ranges::any_of(record.replacements, [](const NodeReplacement& each) { return !each.peers.empty(); });
 }
 
+bool has_failed_with_disk(const RepairNode& node) {
+  return node.role != "etcd" && node.is_in_service() && node.has_failed();
+}
+
 }  // namespace
 
 Task<void> Repairer::run() {
@@ -92,6 +96,11 @@ Task<Result<std::optional<RepairStep>>> Repairer::poll(Duration listing_age) {
   if (!stored_ || is_unsettled(stored_->record)) {
     const Status<> read = co_await read_record();
     if (!read.ok()) co_return Failure{read.error()};
+  }
+  if (std::ranges::any_of(view.nodes, has_failed_with_disk)) {
+    Result<Stored<DiskBook>> book = co_await kDiskBook.read(parts_.store);
+    view.disks.reset();
+    if (book.ok()) view.disks = std::move(book->value).value_or(DiskBook());
   }
   view.volumes = watch_.volumes();
   timers_.observe(policy_, stored_->record, now(), &view);

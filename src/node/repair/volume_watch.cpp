@@ -51,7 +51,13 @@ void VolumeWatch::remember(const NodeVolumes& volumes, Duration now) {
     if (now - listed_.try_emplace(instance, now).first->second >= kUnlistedTimeout) continue;
     std::set<std::string>& known = volumes_[instance];
     known.insert(names.begin(), names.end());
-    while (known.size() > kMaxVolumeNames) known.erase(std::prev(known.end()));
+    while (known.size() > kMaxVolumeNames) {
+      // A folder outside of the data disk protects the node even if that disk is kept.
+      const auto spare = std::find_if(known.rbegin(), known.rend(), [](const std::string& each) {
+        return !each.starts_with('/') || is_on_data_disk(each);
+      });
+      known.erase(std::prev(spare == known.rend() ? known.end() : spare.base()));
+    }
   }
 }
 

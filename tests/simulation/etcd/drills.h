@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "records/catalog.h"
 #include "simulation/etcd/world.h"
 
 namespace terrace::simulation {
@@ -31,6 +32,21 @@ class Drills {
         break;
       case Drill::kRestoreWithoutTheFirst:
         co_await restore_without_the_first();
+        break;
+      case Drill::kAllTerminated:
+        co_await terminate_twice();
+        break;
+      case Drill::kPausedRestore:
+        co_await paused_restore();
+        break;
+      case Drill::kBadSnapshots:
+        co_await bad_snapshots();
+        break;
+      case Drill::kFormerMember:
+        co_await former_member();
+        break;
+      case Drill::kUnlistedMember:
+        co_await unlisted_member();
         break;
       case Drill::kSlowSuccessor:
         co_await slow_successor();
@@ -103,6 +119,85 @@ class Drills {
       return last.record && last.record->generation == world_.generation_ && last.running && !last.privately;
     };
     co_await expect("restoring", Seconds(35), serves);
+  }
+
+  // Returns its key.
+  std::string take_snapshot() {
+    world_.snapshot(*world_.pick());
+    return world_.snapshots.rbegin()->first;
+  }
+
+  Task<void> expect_recovery(Duration limit) {
+    const uint64_t generation = world_.generation_;
+    const std::function<bool()> is_back = [&] { return world_.generation_ > generation && world_.settled(); };
+    co_await expect("restoring without an operator", limit, is_back);
+  }
+
+  // World::judge_marker judges a restore that comes too soon.
+  Task<void> terminate_twice() {
+    take_snapshot();
+    world_.terminate_all();
+    co_await expect_recovery(Minutes(4));
+    world_.terminate_all();
+    co_await world_.loop().sleep(Minutes(5));
+    // As if six hours had passed.
+    EtcdRecovery record = *from_text<EtcdRecovery>(world_.store[kEtcdRecovery.key].body);
+    for (AutomaticRestore& each : record.restores) each.time -= kAutomaticRestoreInterval_s;
+    world_.store[kEtcdRecovery.key] = StoredObject{to_text(record), std::to_string(++world_.etag)};
+    world_.recovered_.reset();
+    co_await expect_recovery(Minutes(3));
+  }
+
+  // EC2 forgets the terminated instances.
+  void forget_the_terminated() {
+    for (Machine& each : world_.machines_) each.ended -= std::chrono::hours(1);
+  }
+
+  Task<void> paused_restore() {
+    take_snapshot();
+    world_.pause_repairs(true);
+    world_.terminate_all();
+    co_await world_.loop().sleep(Minutes(3));
+    forget_the_terminated();
+    world_.terminate_all();  // those that have seen the evidence
+    world_.store[kRepairs.key].body = "{";
+    co_await world_.loop().sleep(Minutes(3));
+    world_.pause_repairs(false);
+    co_await expect_recovery(Minutes(3));
+  }
+
+  Task<void> bad_snapshots() {
+    take_snapshot();
+    co_await world_.loop().sleep(Seconds(5));
+    world_.unloadable.insert(take_snapshot());
+    co_await world_.loop().sleep(Seconds(5));
+    world_.damaged.insert(take_snapshot());
+    world_.terminate_all();
+    co_await expect_recovery(Minutes(9));
+  }
+
+  Task<void> former_member() {
+    Machine& first = world_.machines_.front();
+    world_.begin_termination(world_.group_.instances.front());
+    const std::function<bool()> is_replaced = [&] { return !first.alive && world_.settled(); };
+    co_await expect("replacing a member", Minutes(5), is_replaced);
+    co_await world_.loop().sleep(Minutes(2));
+    forget_the_terminated();
+    world_.terminate_all();
+    co_await expect_recovery(Minutes(4));
+  }
+
+  // Its group no longer lists it, and the others are terminated.
+  Task<void> unlisted_member() {
+    take_snapshot();
+    Machine& survivor = world_.machines_.front();
+    survivor.frozen_until = world_.now() + std::chrono::hours(1);
+    for (Machine& each : world_.machines_)
+      if (&each != &survivor) world_.terminate(each);
+    world_.group_.instances.clear();
+    co_await world_.loop().sleep(Minutes(5));
+    world_.terminate(survivor);
+    co_await expect_recovery(Minutes(3));
   }
 
   Task<void> slow_successor() {

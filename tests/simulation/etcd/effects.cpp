@@ -157,6 +157,8 @@ Task<Status<>> Effects::restore(Record record, std::string key) {
   const auto found = world_.snapshots.find(key);
   if (found == world_.snapshots.end()) co_return Failure{"no such snapshot"};
   if (world_.has_no_disk(machine_)) co_return Failure{kNoDisk};
+  if (world_.damaged.contains(key)) co_return Failure{Error(Error::kDamaged, "expected sha256")};
+  machine_.snapshot = key;
   world_.make_restored(machine_, record, found->second);
   co_await travel();
   co_return Status<>();
@@ -177,6 +179,7 @@ bool Effects::write(const std::string& key, const std::string& content, Conditio
   if (condition == Condition::kAbsent && found != world_.store.end()) return false;
   if (condition == Condition::kMatch && (found == world_.store.end() || found->second.etag != etag)) return false;
   if (key == kMarker.key) {
+    world_.judge_marker(content);
     world_.write_marker(content);
   } else {
     world_.store[key] = StoredObject{content, std::to_string(++world_.etag)};

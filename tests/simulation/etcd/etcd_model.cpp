@@ -2,6 +2,7 @@
 // own checks. Message by message detail is left out: an election and a replication happen at one instant.
 #include <algorithm>
 
+#include "node/etcd/snapshots.h"
 #include "simulation/etcd/world.h"
 
 namespace terrace::simulation {
@@ -326,7 +327,9 @@ Status<> World::start(Machine& machine, const node::EtcdStart& how) {
   machine.how = how;
   machine.kept = chaos.supervisor;
   if (has_no_disk(machine)) return Failure{"no disk"};
+  if (!runs_on(machine)) return {};  // it exits at once
   if (!machine.data) {
+    machine.snapshot.clear();
     if (!how.fresh) return Failure{"no data"};
     Data data;
     data.token = how.token;
@@ -368,7 +371,9 @@ void World::snapshot(Machine& via) {
   std::vector<Entry> writes;
   const auto& acknowledged = acknowledged_[via.data->token];
   for (const auto& [write, index] : acknowledged) writes.push_back(Entry{0, write, nullptr});
-  snapshots[std::to_string(snapshots.size() + 1)] = std::move(writes);
+  const std::string key = node::snapshot_key(clock_.wall());
+  snapshots[key] = std::move(writes);
+  store[key] = StoredObject{"", std::to_string(++etag)};
 }
 
 Task<void> World::heartbeat() {

@@ -88,6 +88,12 @@ const Mutation kMutations[] = {
      [](Policy& policy) { policy.extend_limit = std::chrono::hours(48); }, drill<Drill::kStuckSuccessor>, 1},
     {"the only member extends its hook without a successor",
      [](Policy& policy) { policy.extend_for_successor_only = false; }, drill<Drill::kNoSuccessor>, 1},
+    {"only an operator restores", [](Policy& policy) { policy.restore_by_itself = false; }, drill<Drill::kAllTerminated>, 1},
+    {"an instance that its group does not list counts as terminated", [](Policy& policy) { policy.restore_needs_evidence = false; }, drill<Drill::kUnlistedMember>, 1},
+    {"an automatic restore ignores a pause", [](Policy& policy) { policy.restore_obeys_pauses = false; }, drill<Drill::kPausedRestore>, 1},
+    {"automatic restores have no limit", [](Policy& policy) { policy.limit_restores = false; }, drill<Drill::kAllTerminated>, 1},
+    {"a bad snapshot is tried forever", [](Policy& policy) { policy.pass_over_bad_snapshots = false; }, drill<Drill::kBadSnapshots>, 1},
+    {"nobody records a former member", [](Policy& policy) { policy.note_former_members = false; }, drill<Drill::kFormerMember>, 1},
     {"a node suggests a restore while the cluster forms",
      [](Policy& policy) { policy.forming_patience = terrace::Duration{0}; }, drill<Drill::kIdle>, 1},
 };

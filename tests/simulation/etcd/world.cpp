@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kChaosLasts = std::chrono::minutes(6);
 constexpr Duration kCalmLasts = std::chrono::minutes(25);
 constexpr Duration kHookTimeout = std::chrono::minutes(4);
+constexpr Duration kEc2Remembers = std::chrono::hours(1);
 constexpr uint64_t kSeedsPerDrill = 50;
 }  // namespace
 
@@ -34,7 +35,7 @@ struct World::Agent {
         log(world, machine.id),
         clock(world.clock_, machine.skew),
         agent(node::AgentEffects{world.loop_, clock, world.random_, effects, effects, effects, effects, effects,
-                                 effects, effects, log},
+                                 effects, effects, log, {}, [&machine] { return -machine.skew; }},
               policy, node::Identity{machine.id, machine.address}) {}
   Effects effects;
   TraceLog log;
@@ -55,9 +56,11 @@ World::World(uint64_t seed, Policy policy, bool trace, void (*focus)(Chaos&)) : 
 }
 
 void prepare(Chaos& chaos, Drill drill) {
+  const bool prefers_one = chaos.size != 3;
   chaos = Chaos{};
   chaos.drill = drill;
-  chaos.size = drill >= Drill::kSlowSuccessor ? 1 : 3;
+  const bool may_be_alone = drill >= Drill::kAllTerminated && prefers_one;
+  chaos.size = drill >= Drill::kSlowSuccessor || may_be_alone ? 1 : 3;
 }
 
 World::~World() = default;
@@ -94,6 +97,8 @@ void World::draw_chaos() {
   chaos.broken_objects = maybe(0.15);
   chaos.authorities = maybe(0.15);
   chaos.silent_ec2 = maybe(0.4);
+  chaos.extinctions = maybe(0.2);
+  chaos.paused = maybe(0.2);
 }
 
 Task<void> World::travel(Machine& machine, uint64_t life) {
@@ -178,6 +183,7 @@ void World::lose_data(Machine& machine) {
 void World::terminate(Machine& machine) {
   say("terminated " + machine.id);
   machine.alive = false;
+  machine.ended = now();
   lose_data(machine);
   ++machine.life;
   std::erase_if(group_.instances, [&](const Instance& each) { return each.id == machine.id; });
@@ -209,7 +215,10 @@ std::optional<GroupView> World::listing(const Machine& machine) {
 
 bool World::shows_terminated(const Machine& asker, const std::string& instance) {
   const Machine* machine = machine_of(instance);
-  return !chaos.silent_ec2 && asker.side == 0 && machine != nullptr && !machine->alive;
+  if (chaos.silent_ec2 || asker.side != 0 || machine == nullptr || machine->alive) return false;
+  if (now() - machine->ended >= kEc2Remembers) return false;
+  shown_terminated_.insert(instance);
+  return true;
 }
 
 void World::begin_termination(Instance& instance) {
@@ -249,6 +258,45 @@ Task<void> World::close(Instance instance, Duration after) {
 void World::write_marker(std::string content) {
   store[kMarker.key] = StoredObject{content, std::to_string(++etag)};
   marker_versions.push_back(std::move(content));
+}
+
+// Before an agent writes the marker. One that replaces a formed cluster by another is an automatic restore.
+void World::judge_marker(const std::string& content) {
+  const Marker next = *from_text<Marker>(content);
+  const auto object = store.find(kMarker.key);
+  if (object == store.end() || !committed_tokens_.insert(next.token).second) return;
+  const Result<Marker> before = from_text<Marker>(object->second.body);
+  const Machine& seed = *machine_of(next.seed);
+  if (!before.ok() || before->kind != Marker::Kind::kFormed || seed.snapshot.empty()) return;
+  const auto forbid = [&](const std::string& why) { violated(next.seed + " restores by itself although " + why); };
+  for (const Machine& each : machines_) {
+    if (!each.alive || !each.data || !each.record || each.record->instance != each.id) continue;
+    const Config config = newest_config(each.data->token);
+    const bool is_member = std::ranges::count(*config, each.data->member_id, &Member::id) > 0;
+    if (is_member && each.record->phase == node::Phase::kMember && each.record->generation >= generation_)
+      forbid(each.id + " has the data");
+  }
+  if (shown_terminated_.empty()) forbid("EC2 has shown no termination");
+  if (is_paused_) forbid("auto-repair is paused");
+  if (recovered_ && now() - *recovered_ < std::chrono::minutes(359)) forbid("the last time is not six hours ago");
+  for (auto each = snapshots.upper_bound(seed.snapshot); each != snapshots.end(); ++each) {
+    if (!damaged.contains(each->first) && !unloadable.contains(each->first)) forbid(each->first + " is newer");
+  }
+  say(next.seed + " has restored " + seed.snapshot + " by itself");
+  recovered_ = now();
+  generation_ = std::max(generation_, next.generation);
+}
+
+void World::terminate_all() {
+  for (Machine& each : machines_)
+    if (each.alive) terminate(each);
+}
+
+void World::pause_repairs(bool is_paused) {
+  is_paused_ = is_paused;
+  RepairRecord record;
+  if (is_paused) record.pauses[kAllNodes] = {};
+  store[kRepairs.key] = StoredObject{to_text(record), std::to_string(++etag)};
 }
 
 // Before a machine moves its data aside. Those of a member are never a matter of the marker, but for a new restore.
@@ -439,7 +487,7 @@ void World::cut_seed_off(Machine& seed) {
 void World::harm() {
   Machine* victim = pick();
   if (victim == nullptr) return;
-  switch (draw_below(21)) {
+  switch (draw_below(22)) {
     case 0:
       if (!chaos.reboots) return;
       say("reboot of " + victim->id);
@@ -560,6 +608,10 @@ void World::harm() {
       for (Machine& each : machines_)
         if (each.alive) loop_.spawn(believe(each, draw_duration(5, 120)));
       break;
+    case 21:
+      if (!chaos.extinctions) return;
+      terminate_all();
+      break;
   }
   ++faults_;
 }
@@ -599,7 +651,7 @@ void World::request_restore() {
   Marker marker;
   marker.kind = Marker::Kind::kRestore;
   marker.generation = generation_;
-  marker.snapshot = std::to_string(snapshots.size());
+  marker.snapshot = snapshots.rbegin()->first;
   marker.restore = "request-" + std::to_string(generation_);
   write_marker(to_text(marker));
   say("the operator restores snapshot " + marker.snapshot);
@@ -636,7 +688,7 @@ Task<void> World::operate() {
       continue;
     }
     if (lost_since == Duration{0}) lost_since = now();
-    if (now() - lost_since < std::chrono::seconds(60)) continue;
+    if (now() - lost_since < std::chrono::seconds(chaos.extinctions ? 150 : 60)) continue;
     if (snapshots.empty()) {
       const bool data_left = std::any_of(machines_.begin(), machines_.end(),
                                          [](const Machine& each) { return each.alive && each.data.has_value(); });
@@ -702,6 +754,7 @@ Task<void> World::play() {
     over_ = true;
     co_return;
   }
+  if (chaos.paused) pause_repairs(true);
   loop_.spawn(do_harm());
   loop_.spawn(operate());
   const Duration end = kChaosLasts + kCalmLasts;

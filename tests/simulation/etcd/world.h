@@ -45,6 +45,8 @@ struct Machine {
   std::string id;
   std::string address;
   bool alive = true;
+  Duration ended{0};
+  std::string snapshot;  // that its data were last made from
   uint64_t life = 0;  // counts agents: an agent of an earlier life never acts again
   std::optional<Data> data;
   std::optional<Record> record;
@@ -73,6 +75,11 @@ enum class Drill : uint8_t {
   kTerminatedMember,
   kVanishedMember,
   kRestoreWithoutTheFirst,
+  kAllTerminated,  // and again within six hours
+  kPausedRestore,  // until EC2 has forgotten the instances
+  kBadSnapshots,
+  kFormerMember,  // that EC2 has forgotten
+  kUnlistedMember,  // that is only cut off
   kSlowSuccessor,
   kStuckSuccessor,
   kNoSuccessor,
@@ -108,6 +115,8 @@ struct Chaos {
   bool disasters = false;   // a majority of the disks at once
   bool early = false;       // faults begin before there is a cluster
   bool silent_ec2 = false;  // it never says that an instance is terminated
+  bool extinctions = false;  // all instances at once
+  bool paused = false;       // auto-repair, all the time
   Drill drill = Drill::kNone;
 };
 
@@ -154,12 +163,16 @@ class World : public Scenario {
   uint64_t etag = 0;
   std::vector<std::string> marker_versions;
   std::map<std::string, std::vector<Entry>> snapshots;
+  std::set<std::string> damaged;     // snapshots that etcdutl refuses
+  std::set<std::string> unloadable;  // those that etcd does not start on
   std::optional<GroupView> listing(const Machine& machine);
   bool shows_terminated(const Machine& asker, const std::string& instance);
   bool extend(Machine& machine);
   void release(Machine& machine);
   void cut_seed_off(Machine& seed);
   void write_marker(std::string content);
+  void judge_marker(const std::string& content);
+  bool runs_on(const Machine& machine) const { return !machine.data || !unloadable.contains(machine.snapshot); }
   void judge_loss(const Machine& machine);
   void make_restored(Machine& machine, const Record& record, const std::vector<Entry>& writes);
   Chaos chaos;
@@ -208,6 +221,8 @@ class World : public Scenario {
   bool has_reported_data() const;
   void begin_with_nothing();
   bool settled();
+  void terminate_all();
+  void pause_repairs(bool is_paused);
   std::string picture();
 
   Policy policy_;
@@ -225,6 +240,10 @@ class World : public Scenario {
   uint64_t next_lease_ = 1;
   int next_instance_ = 1;
   uint64_t generation_ = 1;
+  std::optional<Duration> recovered_;  // the last automatic restore
+  std::set<std::string> committed_tokens_;
+  std::set<std::string> shown_terminated_;
+  bool is_paused_ = false;
   int authority_ = 0;
   Duration marker_wrong_since_{0};
   bool doomed_ = false;  // the data are lost and there is no snapshot

@@ -43,7 +43,8 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
     for (const RepairMachine* each : world_.machines_) {
       if (!world_.is_in_swarm(*each)) continue;
       survey.joined.insert(each->id);
-      if (each->has_data) survey.volumes[each->id] = {"db"};
+      if (each->has_data) survey.volumes[each->id] = {"/opt/data/a", "/opt/data/b", "/opt/data/c", "/opt/data/d", "/opt/data/e", "db"};
+      if (each->has_folder) survey.volumes[each->id].insert("/srv");
       if (!world_.runs_docker(*each)) continue;
       survey.ready.insert(each->id);
       if (each->is_member()) survey.reachable_managers.insert(each->id);
@@ -104,6 +105,8 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
       object.emplace().body = world_.object_;
       object->etag = std::to_string(world_.etag_);
     }
+    if (key == kDiskBook.key)
+      object.emplace().body = world_.now() < world_.unreadable_until_ ? "{" : to_text(world_.book());
     co_await travel();
     co_return object;
   }
@@ -173,7 +176,7 @@ RepairWorld::RepairWorld(uint64_t seed, RepairRules rules, bool trace, void (*fo
   for (int each = 1; each <= static_cast<int>(NodeFault::kRebooting); ++each) {
     if (draw() < 0.5) chaos_.faults.push_back(static_cast<NodeFault>(each));
   }
-  for (int each = 0; each <= static_cast<int>(RepairEvent::kTermination); ++each) {
+  for (int each = 0; each <= static_cast<int>(RepairEvent::kUnreadableBook); ++each) {
     if (draw() < 0.4) chaos_.events.push_back(static_cast<RepairEvent>(each));
   }
   if (focus == nullptr) return;
@@ -238,6 +241,26 @@ RepairRecord RepairWorld::record() const {
   return object_.empty() ? RepairRecord() : *from_text<RepairRecord>(object_);
 }
 
+DiskBook RepairWorld::book() const {
+  DiskBook book;
+  for (const RepairMachine* each : machines_) {
+    if (each->has_given_disk || each == taker_) book.orders[each->id] = {1};
+    if (!each->has_data) continue;
+    KeptDisk& disk = book.disks.emplace_back();
+    disk.volume = "vol-" + each->id;
+    disk.place = Place(each->id);
+    disk.is_protected = each->is_kept;
+    if (each != giver_) continue;
+    disk.state = DiskState::kMoving;
+    disk.move.successor = taker_->id;
+  }
+  return book;
+}
+
+bool RepairWorld::has_data_at_risk(const RepairMachine& machine) const {
+  return machine.has_folder || (machine.has_data && !machine.is_kept);
+}
+
 // ---- Invariants ---------------------------------------------------------------------------------------------------
 
 std::vector<std::string> RepairWorld::protections_of(const RepairMachine& machine) const {
@@ -249,7 +272,10 @@ std::vector<std::string> RepairWorld::protections_of(const RepairMachine& machin
   add(is_up(machine) && has(machine, NodeFault::kCutOff), "it is only cut off from the leader");
   add(is_up(machine) && has(machine, NodeFault::kErased), "only its registry entry is missing");
   add(machine.fault == NodeFault::kRebooting, "it reboots by the lock");
-  add(machine.has_data, "it has a volume");
+  add(has_data_at_risk(machine), "it has a volume");
+  add(machine.has_data && is_up(machine) && has(machine, NodeFault::kDisk), "its kept disk is the fault");
+  add(machine.has_data && now() < unreadable_until_, "nothing shows that its disk is kept");
+  add(&machine == giver_ || &machine == taker_, "it is in a handover");
   add(paused_ == kAllNodes || paused_ == machine.id, "auto-repair is paused");
   add(now() < roll_until_, "a roll is running");
   add(now() < restore_until_, "etcd is being restored");
@@ -297,7 +323,8 @@ void RepairWorld::check_the_end() {
     if (works(*machine) || now() - machine->launched < 30min || machine->terminating_since) continue;
     const auto entry = std::ranges::find(last.failed, machine->id, &FailedNode::instance);
     const RepairHold hold = entry == last.failed.end() ? RepairHold::kNone : entry->hold;
-    const bool needs_operator = (hold == RepairHold::kVolumes && machine->has_data) ||
+    const bool keeps_data = has_data_at_risk(*machine) || (machine->has_data && has(*machine, NodeFault::kDisk));
+    const bool needs_operator = (hold == RepairHold::kVolumes && keeps_data) ||
                                 (hold == RepairHold::kDataUnknown && machine->has_run) || hold == RepairHold::kOutage ||
                                 (hold == RepairHold::kSwarmQuorum && !swarm_has_quorum());
     if (!needs_operator) violated(machine->id + " was never replaced: " + to_string(hold));
@@ -353,6 +380,8 @@ void RepairWorld::elect() {
 }
 
 void RepairWorld::tick() {
+  if (giver_ != nullptr && (now() >= handover_until_ || giver_->terminating_since || taker_->terminating_since))
+    end_handover();
   run_groups();
   for (RepairMachine* each : machines_) {
     if (each->fault != NodeFault::kNone && now() >= each->fault_until) each->fault = NodeFault::kNone;
@@ -385,6 +414,27 @@ void RepairWorld::break_node(RepairMachine& machine, NodeFault fault, Duration a
   say(machine.id + " gets fault " + std::to_string(static_cast<int>(fault)));
 }
 
+void RepairWorld::begin_handover(RepairMachine& giver, Duration until) {
+  const auto taker = std::ranges::find_if(machines_, [&](const RepairMachine* each) {
+    return !each->is_member() && !each->has_data && works(*each) && !each->terminating_since && !each->is_marked;
+  });
+  if (giver_ != nullptr || !giver.is_kept || !works(giver) || giver.terminating_since || taker == machines_.end())
+    return;
+  giver_ = &giver;
+  taker_ = *taker;
+  handover_until_ = until;
+  say(giver.id + " hands its disk to " + taker_->id);
+  if (draw() < 0.7) break_node(draw() < 0.5 ? giver : *taker_, NodeFault::kDead, 0s);
+}
+
+void RepairWorld::end_handover() {
+  if (works(*taker_) && runs_docker(*taker_) && swarm_has_quorum()) {
+    taker_->has_data = taker_->is_kept = giver_->has_given_disk = true;
+    giver_->has_data = giver_->is_kept = taker_->has_given_disk = false;
+  }
+  giver_ = taker_ = nullptr;
+}
+
 void RepairWorld::edit_record(const std::function<void(RepairRecord&)>& edit) {
   RepairRecord changed = record();
   edit(changed);
@@ -402,9 +452,20 @@ void RepairWorld::inject(RepairEvent event) {
       return break_node(machine, chaos_.faults[static_cast<size_t>(draw_below(static_cast<int>(chaos_.faults.size())))],
                         0s);
     case RepairEvent::kVolume:
+    case RepairEvent::kKeptDisk:
       if (machine.is_member() || !works(machine) || !runs_docker(machine) || !swarm_has_quorum()) return;
+      if (machine.has_given_disk || &machine == taker_) return;
+      if (event == RepairEvent::kKeptDisk) {
+        machine.has_folder = machine.has_folder || (!machine.has_data && draw() < 0.2);
+        machine.is_kept = true;
+      }
       machine.has_data = true;
       if (draw() < 0.5) break_node(machine, NodeFault::kDead, draw_duration(0, 60));
+      return;
+    case RepairEvent::kHandover:
+      return begin_handover(machine, until);
+    case RepairEvent::kUnreadableBook:
+      unreadable_until_ = until;
       return;
     case RepairEvent::kOutage:
       if (now() < outage_until_) return;

@@ -44,6 +44,9 @@ enum class RepairEvent : uint8_t {
   kSuspension,
   kDenial,
   kTermination,
+  kKeptDisk,  // a volume on one, now and then with a folder outside of it
+  kHandover,
+  kUnreadableBook,
 };
 
 // What goes wrong in a scenario. By default, the seed chooses.
@@ -70,7 +73,10 @@ struct RepairMachine {
   Duration fault_from{0};  // a rebooting node holds its lock before that
   Duration fault_until{0};
   Duration frozen_until{0};
-  bool has_data = false;
+  bool has_data = false;      // on its data disk
+  bool has_folder = false;    // on another disk
+  bool is_kept = false;       // its data disk
+  bool has_given_disk = false;
   bool is_old = false;
   uint64_t incarnation = 0;
 
@@ -104,6 +110,10 @@ class RepairWorld final : public Scenario {
   void break_node(RepairMachine& machine, NodeFault fault, Duration after);
   void edit_record(const std::function<void(RepairRecord&)>& edit);
   RepairRecord record() const;
+  DiskBook book() const;
+  void begin_handover(RepairMachine& giver, Duration until);
+  void end_handover();
+  bool has_data_at_risk(const RepairMachine& machine) const;
 
   bool has(const RepairMachine& machine, NodeFault fault) const;
   bool is_in_outage(const RepairMachine& machine) const;
@@ -131,6 +141,10 @@ class RepairWorld final : public Scenario {
   int etag_ = 0;
   Duration last_request_{0};  // to the bucket
   Duration last_failure_{0};  // of any node
+
+  RepairMachine* giver_ = nullptr;  // of the present handover
+  RepairMachine* taker_ = nullptr;
+  Duration handover_until_{0}, unreadable_until_{0};
 
   std::string outage_;  // a zone or a role
   std::string paused_;  // an instance, or all

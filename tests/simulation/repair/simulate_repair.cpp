@@ -58,6 +58,11 @@ void reboots_of_members(RepairChaos& chaos) {
   chaos.has_swarm = false;
 }
 
+void faulty_kept_disks(RepairChaos& chaos) {
+  with_faults<NodeFault::kDisk>(chaos);
+  with_events<Event::kKeptDisk>(chaos);
+}
+
 void rare_faults(RepairChaos& chaos) {
   chaos.members = 5;
   chaos.pace = 0.3;
@@ -71,6 +76,10 @@ const terrace::simulation::Mutation<RepairRules, RepairChaos> kMutations[] = {
     {"the group's processes are ignored", without<&RepairRules::obey_the_group>, with_events<Event::kSuspension>, 4},
     {"an outage is ignored", without<&RepairRules::wait_for_outages>, with_events<Event::kOutage>, 4},
     {"volumes are ignored", without<&RepairRules::keep_volumes>, with_events<Event::kVolume>, 2},
+    {"a kept disk protects its node", without<&RepairRules::trust_kept_disks>, with_events<Event::kKeptDisk>, 1},
+    {"a faulty disk goes to the next node", without<&RepairRules::keep_faulty_disks>, faulty_kept_disks, 1},
+    {"a handover is ignored", without<&RepairRules::wait_for_handovers>,
+     with_events<Event::kKeptDisk, Event::kHandover, Event::kHandover>, 1},
     {"a node that nobody watched has no volumes", without<&RepairRules::keep_unwatched>, unwatched_volumes, 4},
     {"a gap in the watch is ignored", [](RepairRules& rules) { rules.max_watch_gap = std::chrono::hours(9); },
      docker_outages, 1},

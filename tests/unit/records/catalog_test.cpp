@@ -7,6 +7,7 @@
 
 #include "base/file_system.h"
 #include "records/catalog.h"
+#include "records/etcd_recovery.h"
 #include "support/damages.h"
 
 namespace terrace {
@@ -41,7 +42,7 @@ TEST(Catalog, StoredBytesStay) {
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
                     kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage,
-                    kDiskBook, kDiskRequests);
+                    kDiskBook, kDiskRequests, kEtcdRecovery);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 
