@@ -8,6 +8,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/activities.h"
+#include "cluster/health/health_restore.h"
 
 namespace terrace::cluster {
 
@@ -23,6 +24,7 @@ class TimelineReader {
     add_running_command();
     add_applications();
     add_repairs();
+    add_restores();
     if (const std::optional<UpdateHold> hold = read(kUpdateRequest).value_or(UpdateRequest()).hold)
       add({{hold->time_s, "reboot", "", "Updates are held. " + hold->why, "", {hold->who}}});
     add_scaling();
@@ -71,6 +73,15 @@ class TimelineReader {
     }
     for (const auto& [instance, pause] : repairs.pauses)
       add({{pause.time_s, "repair", instance, "Auto-repair is paused. " + pause.why, "", {pause.who}}});
+  }
+
+  void add_restores() {
+    const EtcdRecovery recovery = read(kEtcdRecovery).value_or(EtcdRecovery());
+    const bool are_settled = std::ranges::all_of(recovery.restores, &AutomaticRestore::has_served);
+    const std::optional<Marker> marker = are_settled ? std::nullopt : read(kMarker);
+    for (const AutomaticRestore& each : recovery.restores) {
+      if (each.has_happened(marker)) add({{each.time, "repair", each.instance, restore_text(each), outcome::kSucceeded}});
+    }
   }
 
   void add_scaling() {

@@ -13,6 +13,7 @@
 #include "cluster/health/health_applications.h"
 #include "cluster/health/health_https.h"
 #include "cluster/health/health_nodes.h"
+#include "cluster/health/health_restore.h"
 #include "cluster/health/health_updates.h"
 #include "cluster/health/health_upkeep.h"
 
@@ -23,8 +24,6 @@ namespace {
 using Level = Problem::Level;
 using Part = Unreadable::Part;
 
-// A node that has not registered by then is no longer just booting.
-constexpr int64_t kBootTimeout_s = 5 * 60;
 // Nodes round their clocks' offsets to minutes, so a smaller limit would be noise.
 constexpr int64_t kClockLimit_s = 2 * 60;
 
@@ -100,6 +99,7 @@ class Judge {
     // After an edit of the name or the region, the groups were looked for in the wrong place.
     if (facts_.has(Part::kGroups) && (facts_.refused_edits.empty() || !facts_.groups.empty())) {
       etcd_works_ = facts_.has(Part::kEtcd) && judge_etcd();
+      for (Problem& each : restore_notices(facts_)) add(std::move(each));
       for (const Group& group : facts_.groups) judge_group(group);
       for (Problem& each : condition_problems(facts_, etcd_works_)) add(std::move(each));
       for (Problem& each : repair_problems(facts_, etcd_works_)) add(std::move(each));
@@ -154,7 +154,9 @@ class Judge {
     }
     for (const Node& node : group->nodes) {
       const NodeStage stage = observed_.stage(node);
-      if (stage != NodeStage::kFailed) running_.push_back(node.id);
+      // The group lists a terminated instance until its hook has timed out.
+      const bool is_terminated = facts_.recovery && facts_.recovery->terminated.contains(node.id);
+      if (stage != NodeStage::kFailed && !is_terminated) running_.push_back(node.id);
     }
     if (facts_.marker && facts_.marker->kind == Marker::Kind::kRestore) {
       add_outage("etcd_restoring", "etcd is being restored",
@@ -178,16 +180,18 @@ class Judge {
          std::move(nodes)});
   }
 
+  void add_loss(std::string summary, const std::string& loss, bool are_all_gone) {
+    Problem problem = lost_etcd_problem(facts_, std::move(summary), loss, are_all_gone);
+    add_outage(problem.code.c_str(), std::move(problem.summary), std::move(problem.cause), std::move(problem.command));
+  }
+
   void judge_unformed(const Group& group) {
     // A node that has registered was a member, and has the data even if the seed is gone.
     const bool has_members = std::any_of(running_.begin(), running_.end(),
                                          [&](const std::string& id) { return observed_.machine(id) != nullptr; });
     if (facts_.marker && !is_running(facts_.marker->seed) && !has_members && facts_.has(Part::kMachines))
-      return add_outage(
-          kDataLost, "etcd has no leader",
-          fmt::format("The node that formed etcd, {}, no longer exists. The other nodes are waiting for a restore.",
-                      facts_.marker->seed),
-          "terrace etcd restore");
+      return add_loss("etcd has no leader",
+          fmt::format("The node that formed etcd, {}, no longer exists.", facts_.marker->seed), true);
     if (group.nodes.empty())
       return add_outage("etcd_no_report", "etcd has not formed", "The etcd group has no instances.");
     const int64_t launched_s = group.nodes.back().launched_s;
@@ -217,12 +221,13 @@ class Judge {
     // After a restore, the cluster record names the new cluster before its first report arrives.
     const bool is_replaced =
         facts_.marker && facts_.marker->cluster_id != 0 && facts_.marker->cluster_id != report.cluster_id;
-    if (existing <= voters / 2 && !running_.empty() && !observed_.is_recent(reported_s) && !is_replaced) {
-      add_outage(kDataLost, "etcd has lost its quorum",
-                 fmt::format("Only {} of its {} still have a running instance. Unless the others recover, etcd needs a "
-                             "restore, which loses all data written after the snapshot.",
-                             existing, count_text(voters, "member")),
-                 "terrace etcd restore");
+    const bool is_over = !observed_.is_recent(reported_s) || (existing == 0 && restore_wait(facts_) != nullptr);
+    if (existing <= voters / 2 && !running_.empty() && is_over && !is_replaced) {
+      add_loss("etcd has lost its quorum",
+               existing == 0 ? "None of its members has a running instance."
+                             : fmt::format("Only {} of its {} still have a running instance.", existing,
+                                           count_text(voters, "member")),
+               existing == 0);
     } else if (!observed_.is_recent(reported_s)) {
       add_outage("etcd_old_report",
                  reported_s > 0 ? "etcd has not reported for " + age_text(reported_s, facts_.now_s)

@@ -60,6 +60,13 @@ class FactReader {
     facts.swarm_stored_s = stored_s(swarm.object);
   }
 
+  // check_records() names one that can't be read.
+  Task<void> read_recovery() {
+    const Result<Stored<EtcdRecovery>> stored = co_await kEtcdRecovery.read(bucket_);
+    facts.recovery.reset();
+    if (stored.ok()) facts.recovery = stored->value.value_or(EtcdRecovery());
+  }
+
   Task<void> read_conditions() {
     Result<std::map<std::string, NodeCondition>> conditions = co_await read_member_conditions(bucket_);
     if (succeeded(Part::kConditions, conditions)) facts.member_conditions = std::move(*conditions);
@@ -208,6 +215,7 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
     if (!only_etcd) co_await reader.read_https(values.flag("public_https"));
   }
   if (!reader.facts.groups.empty()) co_await reader.read_conditions();
+  if (!reader.facts.groups.empty()) co_await reader.read_recovery();
   // Read the reports last, so that slow requests do not make them look old.
   co_await reader.read_reports();
   reader.facts.now_s = aws_time_s(backend);

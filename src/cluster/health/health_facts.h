@@ -18,6 +18,7 @@
 #include "cluster/values.h"
 #include "records/catalog.h"
 #include "records/etcd.h"
+#include "records/etcd_recovery.h"
 #include "records/repairs.h"
 
 namespace terrace::cluster {
@@ -25,6 +26,8 @@ namespace terrace::cluster {
 // Leaders report within seconds of a change, and at least every 75 seconds. With this timeout a monitor learns of a
 // missing report within two minutes.
 inline constexpr int64_t kReportTimeout_s = 100;
+// A node that has not registered by then is no longer just booting.
+inline constexpr int64_t kBootTimeout_s = 5 * 60;
 // Returns whether a report with this RFC 3339 time is within the timeout. `now` is by AWS's clock.
 bool is_recent_report(const std::string& time, Duration now);
 
@@ -75,6 +78,7 @@ struct HealthFacts {
   std::map<std::string, Image> images;                             // those that are still published, by ID
 
   std::optional<Marker> marker;
+  std::optional<EtcdRecovery> recovery = EtcdRecovery();  // nullopt if it can't be read
   std::optional<ClusterReport> etcd;
   int64_t etcd_stored_s = 0;  // when S3 stored the report
   std::vector<Machine> machines;

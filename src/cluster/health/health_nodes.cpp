@@ -115,13 +115,14 @@ HoldText hold_text(RepairHold hold) {
       return {Level::kNotice, "The node is giving or taking a data disk. Auto-repair waits until that has ended."};
     case RepairHold::kVolumes:
       return {Level::kWarning,
-              "Tasks have stored data on the node's disks, and a replacement would delete it. Back up any data that "
-              "you need, then replace the node.",
+              "Tasks have stored data on the node. Some of it is not known to be on a kept disk, or the node has "
+              "reported a fault of its disks. The command names what a replacement would delete, and asks.",
               kReplace};
     case RepairHold::kDataUnknown:
       return {Level::kWarning,
               "Applications may have stored data on the node's disks: there is no swarm, or etcd's leader did not see "
-              "the node's last tasks. Back up any data that you need, then replace the node.",
+              "the node's last tasks, or cannot read etcd/apps/disks.json. Back up any data that you need, then "
+              "replace the node.",
               kReplace};
     case RepairHold::kProtected:
       return {Level::kNotice, "The instance is protected from scale-in.", kReplace};

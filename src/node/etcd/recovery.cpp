@@ -81,7 +81,7 @@ Task<RestoreWait> Recovery::examine(const View* view, EtcdRecovery* record) {
     const Instances terminated = co_await parts_.groups.terminated(left);
     record->terminated.insert(terminated.begin(), terminated.end());
     std::erase_if(left, [&](const std::string& id) { return terminated.contains(id); });
-    co_return held(*view, RestoreHold::kNotTerminated, std::move(left));
+    if (!left.empty()) co_return held(*view, RestoreHold::kNotTerminated, std::move(left));
   }
   const RestoreWait paused = co_await check_pauses(view, *holders);
   if (paused.hold != RestoreHold::kNone) co_return paused;

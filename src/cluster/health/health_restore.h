@@ -1,0 +1,23 @@
+// What `status` and `events` say about etcd's automatic restores.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/health/health.h"
+
+namespace terrace::cluster {
+
+// Returns what the etcd nodes have stored about the present cluster's lack of a quorum, or null.
+const RestoreWait* restore_wait(const HealthFacts& facts);
+
+// Returns the problem of a cluster whose members are all gone, or whose quorum is. `loss` is a sentence on that.
+Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const std::string& loss, bool are_all_gone);
+
+// Returns a notice for a day after an automatic restore.
+std::vector<Problem> restore_notices(const HealthFacts& facts);
+
+// Returns sentences that say to which time the keys have gone back.
+std::string restore_text(const AutomaticRestore& restore);
+
+}  // namespace terrace::cluster
