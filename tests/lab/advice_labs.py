@@ -55,9 +55,10 @@ class Advised(BackupCase):
         follow.fixes("version_not_pinned", "terrace roll -all worker")
         follow.fixes("updates_held", "terrace updates resume")
 
+        self.terrace("autorepair", "pause")
         self.swarm.run("kill", "-stay", "etcd-1")
         self.swarm.run("replace", "etcd-1")
-        follow.fixes("etcd_data_lost", "terrace etcd restore")
+        follow.fixes("etcd_data_lost", "terrace autorepair resume")
         self.swarm.until_joined(1)
 
     def test_a_cluster_that_gets_containers(self) -> None:

@@ -60,7 +60,7 @@ class Repairing(lab.LabCase):
 
         return self.until(f"{node} is replaced", is_done, seconds)
 
-    def test_a_silent_worker_is_replaced_unless_it_has_a_volume(self) -> None:
+    def test_a_silent_worker_is_replaced_also_if_it_has_a_kept_disk(self) -> None:
         self.start("-size=1", "-workers=3")
         folder = pathlib.Path(self.lab.folder.name)
         self.lab.push(swarm.save_image(folder / "db.tar", "db:1", ["httpd"], {}))
@@ -75,16 +75,15 @@ class Repairing(lab.LabCase):
         self.lab.sh(silent, "systemctl stop terraced")
         began = time.monotonic()
 
-        status = self.until_replaced(silent, SILENCE_SECONDS + 900)
+        self.until("one is replaced", lambda status: status["replacements"], SILENCE_SECONDS + 900)
         self.assertGreater(time.monotonic() - began, SILENCE_SECONDS)
-        self.assertEqual([each["node"] for each in status["replacements"]], [self.ids[silent]])
-        health = json.loads(self.terrace("status", "-check", "-json", "etcd", expect=2))["health"]
+        self.until_replaced(silent, 1800)
+        status = self.until_replaced(next(name for name, each in self.ids.items() if each == with_data), 1800)
+        self.assertCountEqual([each["node"] for each in status["replacements"]], [self.ids[silent], with_data])
+        health = json.loads(self.terrace("status", "-json", "etcd"))["health"]
         problems = {each["code"]: each for each in health["problems"]}
-        self.assertIn("did not respond for at least 10 minutes", problems["node_replaced"]["cause"])
-        self.assertIn(f"{with_data} has db_rows", problems["node_not_replaced"]["cause"])
-        replace = *problems["node_not_replaced"]["command"].split()[1:3], "-auto-approve", with_data
-        self.assertIn("db_rows", self.terrace(*replace, expect=1))  # the lab has protect_data
-        self.assertIn("db_rows", self.terrace(*replace, "-allow-data-loss"))
+        self.assertIn("did not respond for at least", problems["node_replaced"]["cause"])
+        self.assertNotIn("app_volume_lost", problems)
         self.lab.until("all nodes work", lambda now: [each["state"] for each in now["nodes"]] == ["well"] * 4, 600)
         self.assertEqual(len({each["id"] for each in self.lab.all_nodes().values()} - set(self.ids.values())), 2)
 

@@ -6,6 +6,7 @@ import pathlib
 import re
 import signal
 import tempfile
+import time
 import unittest
 import urllib.request
 
@@ -39,7 +40,7 @@ class Health(Reports, unittest.TestCase):
     def setUp(self) -> None:
         self.proxy.before = None
         self.etcd, self.workers = (self.nodes(role) for role in ("etcd", "worker"))
-        for key in ("status", "machines", "apps/status", "repairs", f"problems/{self.etcd[0]}"):
+        for key in ("status", "machines", "apps/status", "repairs", "recovery", "cluster", f"problems/{self.etcd[0]}"):
             self.s3.delete_object(Bucket=BUCKET, Key=f"etcd/{key}.json")
 
     def problems(self, *command: str, expect: int) -> list[dict]:
@@ -244,6 +245,28 @@ class Health(Reports, unittest.TestCase):
         self.report(age=600)
         output = self.terrace("up", "-auto-approve", "-wait", "worker", expect=1, timeout=60)
         self.assertRegex(output, "(?s)Run: terrace etcd restore.*etcd cannot form by itself")
+
+    def test_status_and_events_follow_an_automatic_restore(self) -> None:
+        members, self.etcd = self.etcd, ["i-gone1", "i-gone2", "i-gone3"]
+        self.report(age=600)
+        marker = {"version": 1, "state": "formed", "token": "t", "cluster_id": "1"}
+        self.put("cluster", marker | {"generation": 1, "seed": "i-gone1"})
+        output = self.terrace("up", "-auto-approve", "-wait", "-timeout=0s", "worker", expect=1)
+        self.assertRegex(words(output), "restores the newest good snapshot by itself.*not healthy after")
+        record = {"version": 1, "terminated": self.etcd, "removed": [], "restores": []}
+        self.put("recovery", record | {"wait": {"generation": 1, "hold": "paused", "names": ["all"]}})
+        output = self.terrace("up", "-auto-approve", "-wait", "worker", expect=1, timeout=60)
+        self.assertRegex(output, "(?s)Run: terrace autorepair resume.*etcd cannot form by itself")
+
+        snapshot = "etcd/snapshots/2026-11-26T16-35-51Z.db"
+        restore = {"generation": 2, "time": int(time.time()), "instance": members[0], "snapshot": snapshot}
+        self.put("recovery", record | {"restores": [restore]})
+        self.assertNotIn("gone back", self.terrace("events"))
+        self.put("cluster", marker | {"generation": 2, "seed": members[0]})
+        self.etcd = members
+        self.report()
+        for command in ("status", "-check"), ("events",):
+            self.assertRegex(words(self.terrace(*command)), "gone back to the snapshot of 2026-11-26T16:35:51Z.*once")
 
     def test_ctrl_c_ends_the_wait_and_changes_nothing(self) -> None:
         with self.terrace.start("up", "-auto-approve", "-wait", "worker") as up:

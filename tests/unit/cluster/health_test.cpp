@@ -319,6 +319,27 @@ TEST(Health, ARestoreIsAdvisedOnlyWhenTheMembersAreGone) {
   EXPECT_EQ(judge_health(facts).problems[0].code, "etcd_data_lost");
 }
 
+TEST(Health, SaysWhyEtcdDoesNotRestoreItself) {
+  HealthFacts facts = healthy_facts();
+  set_marker(facts, Marker::Kind::kFormed, "i-e1", facts.etcd->cluster_id);
+  facts.groups[0].nodes.push_back(facts.groups[0].nodes[0]);
+  facts.groups[0].nodes.back().id = "i-new";
+  facts.recovery->terminated = {"i-e1", "i-e2", "i-e3"};  // their group still lists them
+  facts.recovery->restores = {{1, kNow_s - 3600, "i-e1", "a snapshot"}};
+  const auto said = [&](RestoreHold hold, std::set<std::string> names) {
+    facts.recovery->wait = {1, hold, std::move(names)};
+    const Problem worst = judge_health(facts).problems[0];
+    return fmt::format("{}: {} {}", worst.code, worst.cause, worst.command);
+  };
+  using ::testing::MatchesRegex;
+  EXPECT_THAT(said(RestoreHold::kNone, {}), MatchesRegex("etcd_restoring: .*by itself.*"));
+  EXPECT_THAT(said(RestoreHold::kNotTerminated, {"i-x"}), MatchesRegex("etcd_data_lost: .*i-x.*terrace etcd restore"));
+  EXPECT_THAT(said(RestoreHold::kPaused, {"i-e1"}), HasSubstr("terrace autorepair resume i-e1"));
+  EXPECT_THAT(said(RestoreHold::kUnreadable, {"etcd/repairs.json"}), HasSubstr("cannot read etcd/repairs.json"));
+  EXPECT_THAT(said(RestoreHold::kTooSoon, {}), HasSubstr("not before " + time_ago(int64_t{-5} * 3600)));
+  EXPECT_THAT(said(RestoreHold::kNoSnapshot, {}), HasSubstr("no snapshot"));
+}
+
 TEST(Health, ALeaderWhoseClockIsBehindHasNotLostItsQuorum) {
   HealthFacts facts = healthy_facts();
   facts.etcd->time = facts.swarm->time = time_ago(610);

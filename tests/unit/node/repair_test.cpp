@@ -58,6 +58,62 @@ TEST(Repair, WithoutASwarmOnlyAWorkerThatNeverRanIsReplaced) {
   EXPECT_EQ(hold_in(view), "replace worker0");
 }
 
+// The failed worker has a volume and a folder on a kept disk.
+RepairView view_with_kept_disk() {
+  RepairView view = repair_view(2, 1);
+  view.volumes["worker0"] = {"db", "/opt/data/files"};
+  KeptDisk& disk = view.disks->disks.emplace_back();
+  disk.place = Place("worker0");
+  disk.is_protected = true;
+  return view;
+}
+
+TEST(Repair, AWorkerIsReplacedOnlyIfAllItsDataIsOnAKeptDisk) {
+  const auto hold_after = [](void (*change)(RepairView&)) {
+    RepairView view = view_with_kept_disk();
+    change(view);
+    return hold_in(view);
+  };
+  EXPECT_EQ(hold_in(view_with_kept_disk()), "replace worker0");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.volumes["worker0"].insert("/srv"); }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.disks->disks[0].outside = {"old"}; }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.disks->disks[0].is_protected = false; }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.disks->disks[0].state = DiskState::kLost; }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.disks.reset(); }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.nodes[3].disk_fault = "read-only"; }), "volumes");
+  EXPECT_EQ(hold_after([](RepairView& view) { view.nodes[3].is_watched = false; }), "data_unknown");
+}
+
+TEST(Repair, ASilentWorkerStaysIfItsDiskWasFull) {
+  RepairTimers timers;
+  RepairView before = repair_view(2, 0);
+  before.nodes[3].has_full_disk = true;
+  timers.observe(RepairPolicy{}, {}, 0s, &before);
+  RepairView view = view_with_kept_disk();
+  for (Duration now = 1min; now < 20min; now += 1min) {
+    view = view_with_kept_disk();
+    timers.observe(RepairPolicy{}, {}, now, &view);
+  }
+  EXPECT_EQ(hold_in(view), "volumes");
+}
+
+TEST(Repair, BothNodesOfAHandoverStayUntilItHasEnded) {
+  RepairView view = view_with_kept_disk();
+  KeptDisk& disk = view.disks->disks[0];
+  disk.state = DiskState::kMoving;
+  disk.move.successor = "worker1";
+  EXPECT_EQ(hold_in(view), "handover");
+  disk.place = Place("worker1");
+  disk.move.successor = "worker0";
+  EXPECT_EQ(hold_in(view), "handover");
+  disk.state = DiskState::kKept;
+  EXPECT_EQ(hold_in(view), "volumes") << "nothing says where its volumes are";
+  view.disks->orders["worker0"] = {1};
+  EXPECT_EQ(hold_in(view), "replace worker0");
+  view.volumes["worker0"].insert("/srv");
+  EXPECT_EQ(hold_in(view), "volumes");
+}
+
 TEST(Repair, TheGroupIsObeyed) {
   RepairView view = repair_view(2, 1);
   view.nodes[4].lifecycle = "Pending";
