@@ -10,7 +10,7 @@ namespace terrace::inline records {
 int64_t EtcdRecovery::next_restore(uint64_t generation) const {
   int64_t next = 0;
   for (const AutomaticRestore& each : restores) {
-    if (each.has_served || each.generation <= generation)
+    if (each.is_confirmed || each.generation <= generation)
       next = std::max(next, each.time + kAutomaticRestoreInterval_s);
   }
   return next;
@@ -29,7 +29,7 @@ void describe(Fields& fields, AutomaticRestore& restore) {
   fields.always("instance", restore.instance);
   fields.required("snapshot", restore.snapshot);
   fields.optional("passed_over", restore.passed_over);
-  fields.always("served", restore.has_served);
+  fields.always("confirmed", restore.is_confirmed);
 }
 
 void describe(Fields& fields, EtcdRecovery& recovery) {

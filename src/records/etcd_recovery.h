@@ -40,11 +40,11 @@ struct AutomaticRestore {
   std::string instance;
   std::string snapshot;                    // its key
   std::set<std::string> passed_over = {};  // newer snapshots that did not load
-  bool has_served = false;                 // its cluster has had a leader
+  bool is_confirmed = false;                 // a node has seen that the marker names its cluster
   bool operator==(const AutomaticRestore&) const = default;
 
   bool has_happened(const std::optional<Marker>& marker) const {
-    return has_served || (marker && marker->generation == generation && marker->seed == instance);
+    return is_confirmed || (marker && marker->generation == generation && marker->seed == instance);
   }
 };
 
@@ -55,7 +55,8 @@ struct EtcdRecovery {
   std::vector<AutomaticRestore> restores = {};  // the last ones, the oldest first
   bool operator==(const EtcdRecovery&) const = default;
 
-  // Returns when the cluster of this generation may be restored automatically; 0 if there was no such restore.
+  // Returns when the cluster of this generation may be restored automatically; 0 if there was no such restore. One that
+  // may have happened counts.
   int64_t next_restore(uint64_t generation) const;
 };
 

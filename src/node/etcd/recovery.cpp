@@ -33,6 +33,11 @@ bool is_staying(const GroupView& group, const std::string& id) {
   return instance != nullptr && !instance->leaving();
 }
 
+// The next restore replaces the marker, which alone shows this until then.
+void confirm_restores(const View& view, EtcdRecovery& record) {
+  for (AutomaticRestore& each : record.restores) each.is_confirmed = each.has_happened(view.marker);
+}
+
 }  // namespace
 
 Task<std::optional<RestorePlan>> Recovery::plan(const View* view) {
@@ -49,6 +54,7 @@ Task<std::optional<RestorePlan>> Recovery::plan(const View* view) {
     if (stored.ok()) {
       const EtcdRecovery before = stored->value.value_or(EtcdRecovery());
       EtcdRecovery record = before;
+      confirm_restores(*view, record);
       wait = co_await examine(view, &record);
       // Nodes that disagree do not overwrite each other in turn.
       if (wait != wait_ || record.terminated != before.terminated || record.wait.generation != wait.generation)
@@ -171,7 +177,7 @@ Task<Status<>> Recovery::announce(const View* view) {
   EtcdRecovery record = stored->value.value_or(EtcdRecovery());
   const uint64_t generation = view->record->generation;
   std::erase_if(record.restores, [&](const AutomaticRestore& each) {
-    return !each.has_served && each.generation == generation && each.instance == view->me;
+    return !each.is_confirmed && each.generation == generation && each.instance == view->me;
   });
   if (record.restores.size() >= kRestoresKept) record.restores.erase(record.restores.begin());
   record.restores.push_back(
@@ -215,8 +221,7 @@ Task<Status<>> Recovery::store_members(const View* view) {
   if (!cluster.ok()) co_return Failure{cluster.error()};
   for (const Member& each : cluster->members) record.removed.erase(each.name);
   std::erase_if(record.removed, [&](const std::string& id) { return is_staying(*view->group, id); });
-  for (AutomaticRestore& each : record.restores) each.has_served = each.has_happened(view->marker);
-  std::erase_if(record.restores, [](const AutomaticRestore& each) { return !each.has_served; });
+  confirm_restores(*view, record);
   record.wait = {};
   if (record == before) co_return Status<>();
   co_return co_await kEtcdRecovery.update(parts_.store, stored->object, std::move(record));

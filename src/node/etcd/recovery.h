@@ -33,7 +33,7 @@ class Recovery {
   void note_failure(const std::string& snapshot, Error::Code code);
   // Records the restore that this node is about to commit.
   Task<Status<>> announce(const View* view);
-  // For the leader's node. Records who is no longer a member, and that an automatic restore has served.
+  // For the leader's node. Records who is no longer a member, and that an automatic restore has happened.
   Task<void> settle(const View* view);
 
  private:

@@ -300,8 +300,9 @@ void RepairWorld::mark(const std::string& id) {
   RepairMachine* machine = find(id);
   if (machine == nullptr) return;
   const auto forbid = [&](const std::string& why) { violated(id + " was marked unhealthy although " + why); };
+  const std::vector<std::string> present = protections_of(*machine);  // one may have ended since the last tick
   for (const auto& [why, since] : machine->protections) {
-    if (now() - since >= kSlack) forbid(why);
+    if (now() - since >= kSlack && std::ranges::count(present, why) > 0) forbid(why);
   }
   if (count([&](const RepairMachine& each) { return each.is_marked && &each != machine; }) > 0)
     forbid("another node is being replaced");
