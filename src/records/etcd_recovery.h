@@ -40,7 +40,7 @@ struct AutomaticRestore {
   std::string instance;
   std::string snapshot;                    // its key
   std::set<std::string> passed_over = {};  // newer snapshots that did not load
-  bool is_confirmed = false;                 // a node has seen that the marker names its cluster
+  bool is_confirmed = false;               // a node has seen that the marker names its cluster
   bool operator==(const AutomaticRestore&) const = default;
 
   bool has_happened(const std::optional<Marker>& marker) const {

@@ -80,7 +80,8 @@ class TimelineReader {
     const bool are_settled = std::ranges::all_of(recovery.restores, &AutomaticRestore::is_confirmed);
     const std::optional<Marker> marker = are_settled ? std::nullopt : read(kMarker);
     for (const AutomaticRestore& each : recovery.restores) {
-      if (each.has_happened(marker)) add({{each.time, "repair", each.instance, restore_text(each), outcome::kSucceeded}});
+      if (each.has_happened(marker))
+        add({{each.time, "repair", each.instance, restore_text(each), outcome::kSucceeded}});
     }
   }
 

@@ -191,7 +191,7 @@ class Judge {
                                          [&](const std::string& id) { return observed_.machine(id) != nullptr; });
     if (facts_.marker && !is_running(facts_.marker->seed) && !has_members && facts_.has(Part::kMachines))
       return add_loss("etcd has no leader",
-          fmt::format("The node that formed etcd, {}, no longer exists.", facts_.marker->seed), true);
+                      fmt::format("The node that formed etcd, {}, no longer exists.", facts_.marker->seed), true);
     if (group.nodes.empty())
       return add_outage("etcd_no_report", "etcd has not formed", "The etcd group has no instances.");
     const int64_t launched_s = group.nodes.back().launched_s;

@@ -25,9 +25,10 @@ RestoreAdvice advice_for(const HealthFacts& facts, const RestoreWait& wait) {
   const std::string names = some_of({wait.names.begin(), wait.names.end()});
   switch (wait.hold) {
     case RestoreHold::kNotTerminated:
-      return {fmt::format("etcd does not restore itself while its data may still be on {}, which EC2 does not show as "
-                          "terminated. If that data is lost, restore a snapshot.",
-                          names)};
+      return {
+          fmt::format("etcd does not restore itself while its data may still be on {}, which EC2 does not show as "
+                      "terminated. If that data is lost, restore a snapshot.",
+                      names)};
     case RestoreHold::kUnreadable:
       return {fmt::format("etcd does not restore itself while its nodes cannot read {} in the bucket.", names)};
     case RestoreHold::kPaused:
@@ -35,9 +36,10 @@ RestoreAdvice advice_for(const HealthFacts& facts, const RestoreWait& wait) {
               "terrace autorepair resume" +
                   (wait.names.size() == 1 && !wait.names.contains(kAllNodes) ? " " + names : std::string())};
     case RestoreHold::kTooSoon:
-      return {fmt::format("etcd restores itself at most once in six hours, so not before {}. Find out why its nodes "
-                          "are terminated with \"terrace events\". To go on sooner, restore a snapshot.",
-                          rfc3339(std::chrono::seconds(facts.recovery->next_restore(wait.generation))))};
+      return {
+          fmt::format("etcd restores itself at most once in six hours, so not before {}. Find out why its nodes "
+                      "are terminated with \"terrace events\". To go on sooner, restore a snapshot.",
+                      rfc3339(std::chrono::seconds(facts.recovery->next_restore(wait.generation))))};
     case RestoreHold::kNoSnapshot:
       return {wait.names.empty() ? "etcd cannot restore itself, because the bucket has no snapshot."
                                  : fmt::format("etcd cannot restore itself, because no snapshot loads: {}.", names),
@@ -58,12 +60,14 @@ const RestoreWait* restore_wait(const HealthFacts& facts) {
 
 Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const std::string& loss, bool are_all_gone) {
   const auto problem = [&](const char* code, const RestoreAdvice& advice) {
-    return Problem{Problem::Level::kCritical, HealthArea::kEtcd, code, summary, loss + " " + advice.cause, advice.command};
+    return Problem{Problem::Level::kCritical, HealthArea::kEtcd, code, summary,
+                   loss + " " + advice.cause, advice.command};
   };
   const RestoreWait* wait = restore_wait(facts);
   if (wait != nullptr && wait->hold == RestoreHold::kNone) {
     summary = "etcd is being restored";
-    return problem("etcd_restoring", {"A new node restores the newest good snapshot by itself.", "terrace etcd status"});
+    return problem("etcd_restoring",
+                   {"A new node restores the newest good snapshot by itself.", "terrace etcd status"});
   }
   if (wait != nullptr) return problem(kDataLost, advice_for(facts, *wait));
   if (!are_all_gone)

@@ -29,7 +29,9 @@ std::string new_token(Random& random) {
 }  // namespace
 
 EtcdAgent::EtcdAgent(const AgentEffects& effects, Policy policy, Identity me)
-    : effects_(effects), policy_(policy), me_(std::move(me)),
+    : effects_(effects),
+      policy_(policy),
+      me_(std::move(me)),
       recovery_({effects.etcd, effects.store, effects.groups, effects.log, [this] { return aws_time(); }}, policy_) {}
 
 Duration EtcdAgent::aws_time() const {

@@ -256,7 +256,7 @@ Task<Status<>> LocalEtcd::restore(Record record, std::string key) {
   if (!made.ok()) co_return Failure{made.error().message};
   const std::string snapshot = join_path(paths_.state, "restore.db");
   const Status<> fetched = co_await store_.get_file(key, files_, snapshot);
-  if (!fetched.ok()) 
+  if (!fetched.ok())
     co_return fail_with(Error::kNotFound, "the snapshot " + key + " cannot be downloaded: " + fetched.error().message);
   // Data first, then the record that says whose they are: data without one are moved aside.
   co_await stop();
@@ -283,7 +283,8 @@ Task<Status<>> LocalEtcd::restore(Record record, std::string key) {
   if (!started.ok()) co_return started;
   const int status = co_await restoring.ended();
   const Status<FileError> removed = files_.remove(snapshot);
-  if (status != 0) co_return fail_with(Error::kDamaged, fmt::format("{} snapshot restore exited with status {}", tool, status));
+  if (status != 0)
+    co_return fail_with(Error::kDamaged, fmt::format("{} snapshot restore exited with status {}", tool, status));
   if (!removed.ok()) co_return Failure{removed.error().message};
   co_return write_record(record);
 }

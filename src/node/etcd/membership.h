@@ -80,7 +80,7 @@ struct Policy {
   Duration swarm_patience = std::chrono::seconds(90);   // how long of it the swarm may take
   Duration restore_patience = std::chrono::minutes(5);  // for each instance that may restore before this one
   Duration restore_notice = std::chrono::seconds(15);   // for those of them that have not reported the request
-  Duration load_patience = std::chrono::minutes(1);  // for etcd to respond on the data of an automatic restore
+  Duration load_patience = std::chrono::minutes(1);     // for etcd to respond on the data of an automatic restore
   // The only member extends its lifecycle hook this often, and for this long. AWS allows 100 times the hook's timeout.
   Duration extend_interval = std::chrono::seconds(30);
   Duration extend_limit = std::chrono::minutes(30);
@@ -198,8 +198,8 @@ struct Action {
     kReport,       // write my report
     kSeed,         // record and start a new cluster, privately
     kRestoreData,  // make data from the marker's snapshot
-    kRecover,  // make data from the plan's snapshot
-    kPassOver,  // etcd does not run on them
+    kRecover,      // make data from the plan's snapshot
+    kPassOver,     // etcd does not run on them
     kStartPrivately,
     kCommit,         // write the marker for what I seeded
     kConfirm,        // the marker names what I seeded: record it, and stop the private etcd

@@ -55,7 +55,7 @@ class Recovery {
   const Policy& policy_;
   std::map<std::string, Failures> failures_;  // by snapshot
   std::optional<Duration> exhausted_since_;   // all snapshots have failed
-  bool has_run_etcd_ = false;  // on a snapshot
+  bool has_run_etcd_ = false;                 // on a snapshot
   std::string snapshot_;                      // the newest that has not
   Instances passed_over_;
   RestoreWait wait_;

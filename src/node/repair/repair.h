@@ -56,7 +56,7 @@ struct RepairNode : Instance {
 
   // A member works if its etcd responds and has a leader. Another node works if it is in the registry.
   bool works = false;
-  std::string disk_fault;  // from the node's own response, or a member's object in the bucket
+  std::string disk_fault;             // from the node's own response, or a member's object in the bucket
   std::optional<bool> has_full_disk;  // the same. RepairTimers completes it with a silent node's last word
   bool is_voter = false;
   bool is_rebooting = false;  // holds a reboot lock

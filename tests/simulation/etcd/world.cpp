@@ -34,8 +34,19 @@ struct World::Agent {
       : effects(world, machine),
         log(world, machine.id),
         clock(world.clock_, machine.skew),
-        agent(node::AgentEffects{world.loop_, clock, world.random_, effects, effects, effects, effects, effects,
-                                 effects, effects, log, {}, [&machine] { return -machine.skew; }},
+        agent(node::AgentEffects{world.loop_,
+                                 clock,
+                                 world.random_,
+                                 effects,
+                                 effects,
+                                 effects,
+                                 effects,
+                                 effects,
+                                 effects,
+                                 effects,
+                                 log,
+                                 {},
+                                 [&machine] { return -machine.skew; }},
               policy, node::Identity{machine.id, machine.address}) {}
   Effects effects;
   TraceLog log;

@@ -47,7 +47,7 @@ struct Machine {
   bool alive = true;
   Duration ended{0};
   std::string snapshot;  // that its data were last made from
-  uint64_t life = 0;  // counts agents: an agent of an earlier life never acts again
+  uint64_t life = 0;     // counts agents: an agent of an earlier life never acts again
   std::optional<Data> data;
   std::optional<Record> record;
   std::optional<Data> aside;
@@ -78,7 +78,7 @@ enum class Drill : uint8_t {
   kAllTerminated,  // and again within six hours
   kPausedRestore,  // until EC2 has forgotten the instances
   kBadSnapshots,
-  kFormerMember,  // that EC2 has forgotten
+  kFormerMember,    // that EC2 has forgotten
   kUnlistedMember,  // that is only cut off
   kSlowSuccessor,
   kStuckSuccessor,
@@ -112,9 +112,9 @@ struct Chaos {
   bool broken_objects = false;   // with values of another type
   bool authorities = false;      // another certificate authority, which the nodes take one after the other
   bool resizes = false;
-  bool disasters = false;   // a majority of the disks at once
-  bool early = false;       // faults begin before there is a cluster
-  bool silent_ec2 = false;  // it never says that an instance is terminated
+  bool disasters = false;    // a majority of the disks at once
+  bool early = false;        // faults begin before there is a cluster
+  bool silent_ec2 = false;   // it never says that an instance is terminated
   bool extinctions = false;  // all instances at once
   bool paused = false;       // auto-repair, all the time
   Drill drill = Drill::kNone;

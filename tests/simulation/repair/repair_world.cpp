@@ -43,7 +43,8 @@ class RepairWorld::Agent final : public node::RepairEffects, public node::Cluste
     for (const RepairMachine* each : world_.machines_) {
       if (!world_.is_in_swarm(*each)) continue;
       survey.joined.insert(each->id);
-      if (each->has_data) survey.volumes[each->id] = {"/opt/data/a", "/opt/data/b", "/opt/data/c", "/opt/data/d", "/opt/data/e", "db"};
+      if (each->has_data)
+        survey.volumes[each->id] = {"/opt/data/a", "/opt/data/b", "/opt/data/c", "/opt/data/d", "/opt/data/e", "db"};
       if (each->has_folder) survey.volumes[each->id].insert("/srv");
       if (!world_.runs_docker(*each)) continue;
       survey.ready.insert(each->id);

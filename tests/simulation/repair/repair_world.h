@@ -73,9 +73,9 @@ struct RepairMachine {
   Duration fault_from{0};  // a rebooting node holds its lock before that
   Duration fault_until{0};
   Duration frozen_until{0};
-  bool has_data = false;      // on its data disk
-  bool has_folder = false;    // on another disk
-  bool is_kept = false;       // its data disk
+  bool has_data = false;    // on its data disk
+  bool has_folder = false;  // on another disk
+  bool is_kept = false;     // its data disk
   bool has_given_disk = false;
   bool is_old = false;
   uint64_t incarnation = 0;

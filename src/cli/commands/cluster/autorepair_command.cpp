@@ -73,7 +73,7 @@ int repair_pause_command(Context& context, const Arguments& arguments) {
   std::string why;
   Flags flags("autorepair pause [options] [ID]",
               "Stops the automatic replacement of one node, or of all nodes, until you resume it. A pause also "
-"keeps etcd from restoring itself. Auto Scaling still "
+              "keeps etcd from restoring itself. Auto Scaling still "
               "replaces an instance that fails EC2's status checks.");
   flags.text("why", &why, "TEXT", "The reason, which \"terrace status\" shows.");
   Arguments rest;
@@ -101,11 +101,13 @@ int repair_replace_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "autorepair replace [options] ID",
       "Terminates a failed node that auto-repair has not replaced, so that its group launches a new one. A kept data "
-      "disk goes to another node with its volumes. The node's other disks are deleted. An etcd node that may have data is not terminated while it is a voting member, or while etcd "
+      "disk goes to another node with its volumes. The node's other disks are deleted. An etcd node that may have data "
+      "is not terminated while it is a voting member, or while etcd "
       "has no quorum.");
   consent.add_auto_approve(flags);
   consent.add_allow_data_loss(
-      flags, "In a cluster with protect_data, let -auto-approve replace a node with volumes that are not on a kept disk.");
+      flags,
+      "In a cluster with protect_data, let -auto-approve replace a node with volumes that are not on a kept disk.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
   return run_change(context, false, [&](cluster::Directory& directory) {
