@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "cluster/edits/disk_growth.h"
 #include "cluster/edits/uses.h"
-#include "cluster/nodes/disk_growth.h"
 #include "lang/members.h"
 #include "node/boot/bootstrap.h"
 #include "node/boot/ignition.h"

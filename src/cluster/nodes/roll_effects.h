@@ -2,8 +2,8 @@
 #pragma once
 
 #include "cluster/cluster.h"
+#include "cluster/edits/disk_growth.h"
 #include "cluster/etcd/etcd_data.h"
-#include "cluster/nodes/disk_growth.h"
 #include "cluster/nodes/launches.h"
 #include "cluster/reporter.h"
 

@@ -19,7 +19,7 @@
 #include "cli/views/progress.h"
 #include "cli/views/run_view.h"
 #include "cluster/edits/data_loss.h"
-#include "cluster/nodes/disk_growth.h"
+#include "cluster/edits/disk_growth.h"
 #include "cluster/run/run.h"
 
 namespace terrace::cli {

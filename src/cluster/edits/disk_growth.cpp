@@ -1,4 +1,4 @@
-#include "cluster/nodes/disk_growth.h"
+#include "cluster/edits/disk_growth.h"
 
 #include <algorithm>
 #include <span>
