@@ -72,7 +72,7 @@ DiskPlan plan_disks(const RollView& view, const DiskBook& book, const std::optio
     const std::string& id = node.id;
     // Reports may still list what has left with its disk.
     if (view.without_disk.contains(id)) {
-      const auto has_left = [](const std::string& name) { return !name.starts_with('/') || is_on_data_disk(name); };
+      const auto has_left = [&](const std::string& name) { return book.at_risk(id, {name}).empty(); };
       take_out(lost, id, has_left);
       take_out(moved, id, has_left);
     }

@@ -12,9 +12,9 @@ namespace terrace::cluster {
 namespace {
 
 // Returns whether the report was made before the ledger has given the disk's copies to another node.
-bool predates_arrival(const AppsReport& report, const std::string& from) {
+bool predates_arrival(const AppsReport& report, const DiskBook& book, const std::string& from) {
   if (!report.data || !report.volumes) return true;
-  const auto is_on_disk = [](const std::string& name) { return !name.starts_with('/') || is_on_data_disk(name); };
+  const auto is_on_disk = [&](const std::string& name) { return book.at_risk(from, {name}).empty(); };
   const auto is_left = [&](const VolumeReport& each) {
     return each.instance == from && !each.is_lost && is_on_disk(each.name);
   };
@@ -22,9 +22,9 @@ bool predates_arrival(const AppsReport& report, const std::string& from) {
          (report.volumes->contains(from) && std::ranges::any_of(report.volumes->at(from), is_on_disk));
 }
 
-HandoverState state_after_arrival(const RollHandover& handover, const AppsReport* report) {
+HandoverState state_after_arrival(const RollHandover& handover, const DiskBook& book, const AppsReport* report) {
   using enum HandoverState::Kind;
-  if (report == nullptr || predates_arrival(*report, handover.from))
+  if (report == nullptr || book.is_in_handover(handover.to) || predates_arrival(*report, book, handover.from))
     return {kUnknown, "the swarm leader has not reported the volumes on " + handover.to};
   std::vector<std::string> missing;
   for (const AppReport& app : report->applications) {
@@ -72,7 +72,7 @@ HandoverState handover_state(const RollHandover& handover, const RollView& view,
   if (outcome && !outcome->error.empty()) return {kFailed, outcome->error};
   // The leader forgets an outcome after a while.
   if (outcome ? outcome->has_ended : view.without_disk.contains(handover.from))
-    return state_after_arrival(handover, report);
+    return state_after_arrival(handover, book, report);
   if (!outcome) return {kUnseen, "the swarm leader has not begun to hand over the disk of " + handover.from};
   const KeptDisk* disk = book.disk_of(Place(handover.from));
   if (disk == nullptr) disk = book.disk_of(Place(handover.to));
@@ -82,9 +82,8 @@ HandoverState handover_state(const RollHandover& handover, const RollView& view,
 
 std::string disk_wait_text(const KeptDisk& disk) {
   const std::string& from = disk.former == Place() ? disk.place.name : disk.former.name;
-  std::string text = fmt::format("the disk of {} has not arrived", from);
-  if (disk.why.empty()) return text;
-  return text + ". " + disk.why.substr(0, disk.why.find_last_not_of('.') + 1);
+  const std::string why = disk.why.substr(0, disk.why.find_last_not_of('.') + 1);
+  return fmt::format("the disk of {} has not arrived{}", from, why.empty() ? "" : ". " + why);
 }
 
 }  // namespace terrace::cluster
