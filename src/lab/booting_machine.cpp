@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 #include <set>
 
 #include <fmt/format.h>
@@ -11,7 +12,6 @@
 #include "lab/control_groups.h"
 #include "lab/emulator.h"
 #include "lab/loop_device.h"
-#include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
 
@@ -25,14 +25,25 @@ std::string guest_health_url(const Instance& instance) {
   return "http://" + instance.address + ":19977/health";
 }
 
+// EBS's serial number is the volume's ID without the dash.
+std::string serial_of(const Volume& volume) {
+  std::string serial = volume.id;
+  std::erase(serial, '-');
+  return serial;
+}
+
 class BootingMachine : public WiredMachine {
  public:
   Status<> wipe() final {
     kill();
-    const std::string& name = kDiskNames.at("data");
-    release(name);
-    const Status<FileError> removed = effects().files.remove(path_of(name));
-    if (!removed.ok() && !removed.error().not_found()) return Failure{removed.error().message};
+    const Volume* data = data_volume();
+    if (!data) return Failure{name() + " has no data disk."};
+    release(*data);
+    std::error_code error;
+    std::filesystem::remove(data->path, error);
+    open_file(data->path, O_WRONLY | O_CREAT, 0600);
+    if (!error) std::filesystem::resize_file(data->path, data->gib << 30, error);
+    if (error) return Failure{data->path + ": " + error.message()};
     return boot();
   }
 
@@ -48,16 +59,10 @@ class BootingMachine : public WiredMachine {
 
   Status<> request_reboot() final {
     if (!up()) return Failure{name() + " is down."};
-    std::vector<std::string> command = shell();
-    command.insert(command.begin(), {"timeout", "--signal=KILL", "20"});
-    command.insert(command.end(), {"touch", update_marker()});
-    node::ChildProcess request(effects().loop, std::move(command));
-    const Status<> started = request.launch();
-    if (!started.ok() || request.wait() == 0) return started;
-    return Failure{name() + " does not respond. It may still be booting."};
+    return run_inside({"touch", update_marker()});
   }
 
-  std::string disk() const final { return path_of(kDiskNames.at("data")); }
+  std::string disk() const final { return data_volume() ? data_volume()->path : ""; }
 
  protected:
   BootingMachine(const Placement& place, NodeOptions options, Wiring wiring, Duration poll_interval,
@@ -66,38 +71,48 @@ class BootingMachine : public WiredMachine {
         options_(std::move(options)) {}
 
   // Sets the script, and adds the variables that only it needs. `disks` are the attached ones, in their order.
-  virtual Status<> prepare_script(const std::vector<std::string>& disks, Contained* process) = 0;
+  virtual Status<> prepare_script(const std::vector<Volume>& disks, Contained* process) = 0;
   // Returns the file that says that an update of the system is staged.
   virtual std::string update_marker() const { return "/run/reboot-required"; }
   // Lets go of a disk's file before it is removed.
-  virtual void release(const std::string& /*disk*/) {}
+  virtual void release(const Volume& /*volume*/) {}
 
   const NodeOptions& options() const { return options_; }
   std::string script(const std::string& name) const { return join_path(options_.scripts, name); }
-  std::string path_of(const std::string& disk) const { return join_path(folder(), disk); }
 
- private:
-  Status<> prepare_boot(Contained* process) final {
-    std::vector<std::string> disks;
-    for (const auto& [disk, gib] : instance().disks) {
-      const Status<> created = create_blank(path_of(disk), gib);
-      if (!created.ok()) return created;
-      if (!missing_.contains(disk)) disks.push_back(disk);
-    }
-    // EC2 promises no order of NVMe disks, so each boot has another one.
-    std::rotate(disks.begin(), disks.begin() + (boots() + 1) % std::ssize(disks), disks.end());
-    process->environment = {"PATH=" + options_.path, "ADDRESS=" + instance().address, "DISKS=" + joined(disks, " ")};
-    return prepare_script(disks, process);
+  Result<int> status_inside(std::vector<std::string> command) const {
+    const std::vector<std::string> entry = shell();
+    command.insert(command.begin(), entry.begin(), entry.end());
+    return run_briefly(std::move(command));
+  }
+  Status<> run_inside(std::vector<std::string> command) const {
+    const Result<int> status = status_inside(std::move(command));
+    if (!status.ok()) return Failure{status.error()};
+    if (*status != 0) return Failure{name() + " does not respond. It may still be booting."};
+    return {};
   }
 
-  // Creates a sparse file, unless it exists.
-  Status<> create_blank(const std::string& path, uint64_t gib) {
-    if (effects().files.exists(path)) return {};
-    const Descriptor file = open_file(path, O_WRONLY | O_CREAT, 0600);
-    if (file.valid() && ::ftruncate(file.get(), static_cast<off_t>(gib << 30)) == 0) return {};
-    const std::string error = path + ": " + std::strerror(errno);
-    (void)effects().files.remove(path);
-    return Failure{error};
+ private:
+  const Volume* data_volume() const {
+    for (const auto& [id, volume] : volumes()) {
+      if (volume.device == kDiskNames.at("data")) return &volume;
+    }
+    return nullptr;
+  }
+
+  Status<> prepare_boot(Contained* process) final {
+    std::vector<Volume> disks;
+    for (const auto& [id, volume] : volumes()) {
+      if (!missing_.contains(volume.device)) disks.push_back(volume);
+    }
+    if (disks.empty()) return Failure{std::string("it has no disks")};
+    // EC2 promises no order of NVMe disks, so each boot has another one.
+    std::ranges::sort(disks, {}, &Volume::device);
+    std::rotate(disks.begin(), disks.begin() + (boots() + 1) % std::ssize(disks), disks.end());
+    std::vector<std::string> names;
+    for (const Volume& disk : disks) names.push_back(disk.device + "=" + serial_of(disk));
+    process->environment = {"PATH=" + options_.path, "ADDRESS=" + instance().address, "DISKS=" + joined(names, " ")};
+    return prepare_script(disks, process);
   }
 
   NodeOptions options_;
@@ -123,17 +138,52 @@ class Container final : public BootingMachine {
     return {script("shell"), "container", control_group_of_container(instance().id)};
   }
   std::string network() const override { return fmt::format("/proc/{}/root/run/netns/guest", pid()); }
+  // fsfreeze would outlast a lab that is killed meanwhile, and so would each process that waits for it.
+  Pause pause() const override {
+    const std::string group = control_group_of_container(instance().id);
+    return Pause{fmt::format("{}'{}' sync --file-system /opt/data || :", freeze_command(group, true),
+                             joined(shell(), "' '")),
+                 freeze_command(group, false)};
+  }
 
  private:
-  Status<> prepare_script(const std::vector<std::string>& disks, Contained* process) override {
+  Status<> plug(const Volume& volume) override {
+    if (volumes().contains(volume.id)) return loops_.contains(volume.id) ? follow_size(loops_.at(volume.id)) : Status<>();
+    if (!up()) return {};
+    const Result<int> minor = minor_of(volume);
+    if (!minor.ok()) return Failure{minor.error()};
+    Status<> added = run_inside({"/usr/lib/lab/disk", "add", volume.device, serial_of(volume), std::to_string(*minor)});
+    if (!added.ok()) release(volume);
+    return added;
+  }
+
+  Result<bool> unplug(const Volume& volume) override {
+    if (!loops_.contains(volume.id)) return true;
+    const Result<bool> is_mounted = is_in_use(loops_.at(volume.id));
+    if (!is_mounted.ok()) return is_mounted;
+    if (*is_mounted && !up()) return Failure{std::string("the kernel has not unmounted it yet")};
+    if (*is_mounted) return false;
+    const Status<> removed = up() ? run_inside({"/usr/lib/lab/disk", "remove", serial_of(volume)}) : Status<>();
+    if (!removed.ok()) return Failure{removed.error()};
+    release(volume);
+    return true;
+  }
+
+  Result<int> minor_of(const Volume& volume) {
+    if (!loops_.contains(volume.id)) {
+      Result<LoopDevice> attached = attach_loop_device(volume.path);
+      if (!attached.ok()) return Failure{attached.error()};
+      loops_.emplace(volume.id, std::move(*attached));
+    }
+    return loops_.at(volume.id).minor;
+  }
+
+  Status<> prepare_script(const std::vector<Volume>& disks, Contained* process) override {
     std::vector<int> numbers;
-    for (const std::string& disk : disks) {
-      if (!loops_.contains(disk)) {
-        Result<LoopDevice> attached = attach_loop_device(path_of(disk));
-        if (!attached.ok()) return Failure{attached.error()};
-        loops_.emplace(disk, std::move(*attached));
-      }
-      numbers.push_back(loops_.at(disk).minor);
+    for (const Volume& disk : disks) {
+      const Result<int> minor = minor_of(disk);
+      if (!minor.ok()) return Failure{minor.error()};
+      numbers.push_back(*minor);
     }
     process->arguments = {script("start-container")};
     process->environment.push_back(fmt::format("LOOPS={}", fmt::join(numbers, " ")));
@@ -145,9 +195,9 @@ class Container final : public BootingMachine {
   std::string update_marker() const override {
     return is_fedora() ? "/run/ostree/staged-deployment" : BootingMachine::update_marker();
   }
-  void release(const std::string& disk) override { loops_.erase(disk); }
+  void release(const Volume& volume) override { loops_.erase(volume.id); }
 
-  std::map<std::string, LoopDevice> loops_;  // by disk
+  std::map<std::string, LoopDevice> loops_;  // by volume ID
 };
 
 class VirtualMachine final : public BootingMachine {
@@ -165,18 +215,74 @@ class VirtualMachine final : public BootingMachine {
     return {script("shell"), "machine", Wires::path_of(instance().id), instance().address};
   }
   std::string network() const override { return {}; }
+  Pause pause() const override {
+    return Pause{fmt::format("kill -STOP {}", processes()), fmt::format("kill -CONT {} || :", processes())};
+  }
 
  private:
-  Status<> prepare_script(const std::vector<std::string>& /*disks*/, Contained* process) override {
+  static constexpr size_t kPorts = 6;
+
+  // Returns the shell's words for QEMU and the other children of start-machine.
+  std::string processes() const { return fmt::format("$(cat /proc/{0}/task/{0}/children)", pid()); }
+
+  Status<> tell_monitor(const std::string& commands) const {
+    const Descriptor monitor = open_file(folder() + "/monitor.in", O_WRONLY | O_NONBLOCK);
+    if (monitor.valid() && ::write(monitor.get(), commands.data(), commands.size()) == std::ssize(commands)) return {};
+    return Failure{std::string("writing to QEMU's monitor: ") + std::strerror(errno)};
+  }
+
+  // start-machine finds a volume by its serial number. A guest sees a new size after its next boot.
+  Status<> plug(const Volume& volume) override {
+    if (volumes().contains(volume.id)) return {};
+    const std::string serial = serial_of(volume);
+    std::error_code error;
+    std::filesystem::create_directories(folder(), error);
+    std::filesystem::create_symlink(volume.path, join_path(folder(), serial), error);
+    if (error && error != std::errc::file_exists) return Failure{folder() + ": " + error.message()};
+    if (!up()) return {};
+    const auto port = std::ranges::find(ports_, "");
+    if (port == ports_.end()) return Failure{name() + " has no free port"};
+    Status<> told = tell_monitor(fmt::format(
+        "drive_add 0 file={0},format=raw,if=none,id={0},discard=unmap\n"
+        "device_add nvme,drive={0},id=nvme-{0},serial={0},bus=port{1}\n",
+        serial, port - ports_.begin()));
+    if (told.ok()) *port = volume.id;
+    return told;
+  }
+
+  // QEMU closes the file once the guest has agreed.
+  Result<bool> unplug(const Volume& volume) override {
+    const auto port = std::ranges::find(ports_, volume.id);
+    if (port == ports_.end() || !up()) return true;
+    const std::string is_open =
+        fmt::format(R"(for each in {}; do ls -l /proc/$each/fd; done | grep -q "/$0$")", processes());
+    const Result<int> open = run_briefly({"sh", "-c", is_open, volume.id});
+    if (open.ok() && *open == 1) {
+      port->clear();
+      return true;
+    }
+    const Result<int> mounted =
+        status_inside({"sh", "-c", R"(lsblk -rno SERIAL,MOUNTPOINTS | grep -q "^$0.* /")", serial_of(volume)});
+    if (mounted.ok() && *mounted == 0) return false;
+    if (mounted.ok() && *mounted == 1) (void)tell_monitor("device_del nvme-" + serial_of(volume) + "\n");
+    return Failure{name() + " has not ejected it yet"};
+  }
+
+  Status<> prepare_script(const std::vector<Volume>& disks, Contained* process) override {
+    ports_.clear();
+    for (const Volume& disk : disks) ports_.push_back(disk.id);
+    ports_.resize(std::max(kPorts, disks.size()));
     process->arguments = {script("start-machine")};
     process->environment.insert(
         process->environment.end(),
         {fmt::format("ACCELERATOR={}", options().kvm ? "kvm" : "tcg"), fmt::format("MEMORY={}", options().memory_mib),
-         fmt::format("AHEAD={}", whole_seconds(ahead_)), "IMAGE=" + options().image});
+         fmt::format("AHEAD={}", whole_seconds(ahead_)), "IMAGE=" + options().image,
+         fmt::format("PORTS={}", ports_.size())});
     return {};
   }
 
   Duration ahead_{0};
+  std::vector<std::string> ports_;  // the volume at each PCI Express port, if any
 };
 
 }  // namespace

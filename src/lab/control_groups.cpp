@@ -4,6 +4,8 @@
 #include <fstream>
 #include <vector>
 
+#include <fmt/format.h>
+
 namespace terrace::lab {
 
 namespace {
@@ -37,6 +39,17 @@ std::string control_group_of_engine(const std::string& instance) {
 
 std::string control_group_of_container(const std::string& instance) {
   return "/terrace-lab-" + instance;
+}
+
+std::string freeze_command(const std::string& group, bool frozen) {
+  constexpr const char* kFreeze = R"(
+group=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET || :){0}
+if [ -e "$group/cgroup.freeze" ]; then
+  echo {1} > "$group/cgroup.freeze"
+  for _ in $(seq 500); do ! grep -qx "frozen {1}" "$group/cgroup.events" || break; sleep 0.01; done
+fi
+)";
+  return fmt::format(kFreeze, group, frozen ? 1 : 0);
 }
 
 Result<std::string> limit_memory(const std::string& instance, int mib) {

@@ -12,6 +12,9 @@ std::string control_group_of_engine(const std::string& instance);
 // Returns the group of a node that runs under systemd-nspawn.
 std::string control_group_of_container(const std::string& instance);
 
+// Returns the shell command that freezes or thaws a group, and waits for that. It does nothing without the group.
+std::string freeze_command(const std::string& group, bool frozen);
+
 // Limits the memory of a plain node's group, without swap. Returns the file through which a process joins it.
 Result<std::string> limit_memory(const std::string& instance, int mib);
 

@@ -14,6 +14,7 @@
 #include "base/json_fields.h"
 #include "lab/booting_machine.h"
 #include "lab/controls.h"
+#include "lab/disks.h"
 #include "lab/launch.h"
 #include "lab/node.h"
 #include "lab/wires.h"
@@ -205,21 +206,22 @@ struct Hub::Impl {
 
   // ---- What the API says ----------------------------------------------------------------------------------------
 
-  // The emulator's control costs a fraction of what DescribeAutoScalingGroups and DescribeTags do.
-  Task<Result<Json>> list_groups() {
+  // The emulator's controls cost a fraction of what AWS's operations do, and are never stale.
+  Task<Result<Json>> list(std::string control) {
     HttpRequest request;
     request.method = "POST";
-    request.url = fmt::format("{}/groups?{}", kApiUrl, session_->region());
+    request.url = fmt::format("{}/{}?{}", kApiUrl, control, session_->region());
     request.use_proxy = false;
     const HttpResult response = co_await effects_.network.send(std::move(request));
     if (!response.ok()) co_return Failure{response.error().message};
     Json listed = checked_json(response->body);
-    if (!listed.is_array()) co_return Failure{fmt::format("the AWS emulator responded with {}", response->status)};
+    if (response->status != 200 || !listed.is_structured())
+      co_return Failure{fmt::format("the AWS emulator responded with {}", response->status)};
     co_return listed;
   }
 
   Task<void> look() {
-    const Result<Json> listed = co_await list_groups();
+    const Result<Json> listed = co_await list("groups");
     if (!listed.ok()) {
       warnings_.warn("listing the Auto Scaling groups", listed.error().message);
     } else {
@@ -230,6 +232,7 @@ struct Hub::Impl {
         follow_tags(list_at(each, "Instances"));
       }
       co_await let_go();
+      co_await follow_disks();
       co_await take_in();
     }
     TaskGroup looks(effects_.loop);
@@ -241,12 +244,18 @@ struct Hub::Impl {
     tell_changes();
   }
 
+  Task<void> follow_disks() {
+    const Result<Json> listed = co_await list("disks");
+    warnings_.check("listing the volumes", listed);
+    if (listed.ok()) disks_.follow(*listed, groups_);
+  }
+
   // Nodes for the instances that have none.
   Task<void> take_in() {
     std::vector<std::string> wanted;
     for (const auto& [name, group] : groups_) {
       for (const auto& [id, launched_from] : group.templates) {
-        if (!nodes_.contains(id) && !broken_.contains(id)) wanted.push_back(id);
+        if (!nodes_.contains(id) && !broken_.contains(id) && disks_.knows(id)) wanted.push_back(id);
       }
     }
     if (wanted.empty()) co_return;
@@ -265,18 +274,11 @@ struct Hub::Impl {
     }
   }
 
-  const Group* group_with(const std::string& id) const {
-    for (const auto& [name, group] : groups_) {
-      if (group.templates.contains(id)) return &group;
-    }
-    return nullptr;
-  }
-
   Task<void> add(const Json& described) {
     Instance instance;
     instance.id = text_at(described, "InstanceId");
     instance.address = text_at(described, "PrivateIpAddress");
-    const Group* group = group_with(instance.id);
+    const Group* group = group_with(groups_, instance.id);
     if (group == nullptr || instance.address.empty()) co_return;
     instance.group = group->name;
     instance.role = group->role;
@@ -294,8 +296,10 @@ struct Hub::Impl {
     const int limit = options_.nodes.kind == NodeKind::kPlain ? options_.nodes.memory_mib : 0;
     std::unique_ptr<Machine> node =
         make_machine({effects_, wires_, std::move(instance), name, folder_of(id), limit}, options_.nodes);
-    const Status<> started = node->start(account_, session_->region());
+    Status<> started = disks_.equip(*node);
+    if (started.ok()) started = node->start(account_, session_->region());
     if (!started.ok()) {
+      (void)disks_.take_back(*node);
       broken_[id] = name + " cannot be created: " + started.error().message;
       events_.add(broken_[id]);
       co_return;
@@ -329,10 +333,10 @@ struct Hub::Impl {
     const Duration now = effects_.clock.monotonic();
     for (auto& [id, kept] : nodes_) {
       Machine& node = *kept.machine;
-      if (group_with(id) != nullptr) continue;
+      if (group_with(groups_, id) != nullptr) continue;
       follow_heartbeats(id, kept);
       // AWS deletes a group when its instances have ended.
-      if (!groups_.contains(node.instance().group) || kept.leaves_address) {
+      if (!groups_.contains(node.instance().group) || kept.leaves_address || kept.has_ended) {
         over.push_back(id);
       } else if (!kept.leaves_until) {
         if (effects_.files.exists(folder_of(id) + "/draining")) continue;  // load_balancers.py
@@ -349,7 +353,11 @@ struct Hub::Impl {
       }
     }
     for (const std::string& id : over) {
-      events_.add(nodes_.at(id).machine->name() + " is terminated");
+      ManagedNode& kept = nodes_.at(id);
+      kept.has_ended = kept.stays_down = true;
+      kept.machine->kill();
+      if (!disks_.take_back(*kept.machine)) continue;
+      events_.add(kept.machine->name() + " is terminated");
       nodes_.erase(id);
     }
   }
@@ -435,6 +443,7 @@ struct Hub::Impl {
   std::map<std::string, int> made_;  // nodes of each role so far
   EventLog events_{effects_.clock, log_};
   node::WarnOnce warnings_{log_};
+  Disks disks_{effects_, options_.directory + "/disks", options_.nodes.kind, nodes_, events_, warnings_};
   std::optional<Controls> controls_;  // once there is a session
   std::string leader_;
   int code_ = 0;

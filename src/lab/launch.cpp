@@ -38,12 +38,6 @@ Task<Status<>> read_launch(aws::Client& client, Json launch_template, Instance* 
   const Json& data = object_at(versions.front(), "LaunchTemplateData");
   instance->user_data = base64_decode(text_at(data, "UserData")).value_or("");
   instance->tags_in_metadata = text_at(object_at(data, "MetadataOptions"), "InstanceMetadataTags") == "enabled";
-  for (const Json& mapping : list_at(data, "BlockDeviceMappings")) {
-    const std::string device = text_at(mapping, "DeviceName");
-    const uint64_t gib = number_at(object_at(mapping, "Ebs"), "VolumeSize");
-    if (gib > 0 && (device == "/dev/xvda" || device == "/dev/xvdb" || device == "/dev/xvdc"))
-      instance->disks[device.substr(device.rfind('/') + 1)] = gib;
-  }
   std::string profile = text_at(object_at(data, "IamInstanceProfile"), "Name");
   if (const std::string arn = text_at(object_at(data, "IamInstanceProfile"), "Arn"); profile.empty())
     profile = arn.substr(arn.rfind('/') + 1);

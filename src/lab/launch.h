@@ -10,7 +10,7 @@
 
 namespace terrace::lab {
 
-// Sets the user data, disks and metadata options of `instance`, and the credentials of its role. `launch_template` is
+// Sets the user data and metadata options of `instance`, and the credentials of its role. `launch_template` is
 // the template reference that its group lists.
 Task<Status<>> read_launch(aws::Client& client, nlohmann::json launch_template, Instance* instance);
 

@@ -32,4 +32,15 @@ Result<LoopDevice> attach_loop_device(const std::string& path) {
   }
 }
 
+Result<bool> is_in_use(const LoopDevice& device) {
+  if (open_file("/proc/self/fd/" + std::to_string(device.open.get()), O_RDONLY | O_EXCL).valid()) return false;
+  if (errno == EBUSY) return true;
+  return Failure{std::string("opening a loop device: ") + std::strerror(errno)};
+}
+
+Status<> follow_size(const LoopDevice& device) {
+  if (::ioctl(device.open.get(), LOOP_SET_CAPACITY, 0) == 0) return {};
+  return Failure{std::string("resizing a loop device: ") + std::strerror(errno)};
+}
+
 }  // namespace terrace::lab

@@ -15,5 +15,9 @@ struct LoopDevice {
 };
 
 Result<LoopDevice> attach_loop_device(const std::string& path);
+// Returns whether it is mounted, in any namespace.
+Result<bool> is_in_use(const LoopDevice& device);
+// Gives it the size that its file has now.
+Status<> follow_size(const LoopDevice& device);
 
 }  // namespace terrace::lab

@@ -32,10 +32,24 @@ struct Instance {
   std::string image;
   std::string type;
   std::optional<RoleCredentials> credentials;
-  std::string user_data;                                  // decoded, as IMDS serves it
-  std::map<std::string, uint64_t> disks = {{"xvda", 8}};  // sizes in GiB
-  std::map<std::string, std::string> tags;                // at its launch
+  std::string user_data;                    // decoded, as IMDS serves it
+  std::map<std::string, std::string> tags;  // at its launch
   bool tags_in_metadata = false;
+};
+
+// An EBS volume of an instance.
+struct Volume {
+  std::string id;
+  std::string device;  // without "/dev/": "xvdc"
+  std::string path;    // of its data: a folder for a plain node, and otherwise a file
+  uint64_t gib = 0;
+};
+using Volumes = std::map<std::string, Volume>;  // by ID
+
+// Shell commands for the hub. Between them, nothing writes to a machine's volumes.
+struct Pause {
+  std::string begin;
+  std::string end;
 };
 
 // Destroying a machine kills it and disconnects it from the lab's network.
@@ -52,6 +66,13 @@ class Machine {
   // Kills the machine, erases its data disk, and boots it.
   virtual Status<> wipe() = 0;
   virtual bool up() = 0;
+
+  // Adds a volume, also before start(), or tells the machine of its new size. After a failure, it can be repeated.
+  virtual Status<> attach(const Volume& volume) = 0;
+  // Takes a volume away. Returns false, and changes nothing, while the machine uses it.
+  virtual Result<bool> detach(const std::string& id) = 0;
+  virtual const Volumes& volumes() const = 0;
+  virtual Pause pause() const = 0;
 
   // Shifts the wall clock from the next boot on. Fails if this kind of machine can't.
   virtual Status<> set_clock(Duration ahead) = 0;

@@ -5,8 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "lab/control_groups.h"
 #include "lab/emulator.h"
+#include "lab/folder_disk.h"
 
 namespace terrace::lab {
 
@@ -52,15 +54,18 @@ fi
 mount --make-rshared /
 )";
 
-// The first stage has written the platform's daemon.json by now.
+// The first stage has written the platform's daemon.json by now. Docker waits for its data disk (folder_disk.h).
 constexpr const char* kDocker = R"(
 settings=$ROOT/etc/docker/daemon.json
 [ -s "$settings" ] || { settings=/run/daemon.json && echo '{}' > $settings; }
+if [ -x bin/data-disk ]; then bin/data-disk boot; else touch /run/data-ready; fi
 while :; do
+  rm -f /run/docker-idle
+  [ -e /run/data-ready ] || { touch /run/docker-idle; sleep 0.2; continue; }
   dockerd --host=unix:///run/docker.sock --data-root="$ROOT/var/lib/docker" --exec-root=/run/docker \
     --pidfile=/run/docker.pid --cgroup-parent="$CGROUP" ${REGISTRY:+"--insecure-registry=$REGISTRY"} \
     --config-file="$settings" >> docker.log 2>&1
-  sleep 1
+  [ ! -e /run/data-ready ] || sleep 1
 done &
 )";
 
@@ -134,6 +139,7 @@ Status<> Node::write_tools(const std::string& folder) {
                                               {"update_engine_client", fmt::format(kUpdateEngine, disk())}};
   for (const char* name : {"flatcar-setgoodroot", "rootdev", "cgpt"})
     tools[name] = fmt::format(kPartitionTools, disk());
+  if (has_data_disk()) tools["data-disk"] = data_disk_program(WiredMachine::folder());
   if (ahead_ != Duration(0)) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead_).count();
     const std::string terrace = std::filesystem::read_symlink("/proc/self/exe", error).string();
@@ -171,6 +177,34 @@ Status<> Node::prepare_boot(Contained* process) {
                           "CGROUP=" + control_group_of_engine(instance().id),
                           "PRELOAD=" + options_.preload};
   return {};
+}
+
+Status<> Node::plug(const Volume& volume) {
+  if (!has_data_disk() || volume.device == "xvda" || volume.device == "xvdb" || volumes().contains(volume.id)) return {};
+  std::error_code error;
+  std::filesystem::create_directories(directory_of(link_to(volume)), error);
+  if (!error) std::filesystem::create_directory_symlink(volume.path, link_to(volume), error);
+  if (error) return Failure{link_to(volume) + ": " + error.message()};
+  return {};
+}
+
+Result<bool> Node::unplug(const Volume& volume) {
+  const Result<std::string, FileError> mounted = effects().files.read(folder() + "/mounted");
+  if (!mounted.ok() && !mounted.error().not_found()) return Failure{mounted.error().message};
+  if (mounted.ok() && trim(*mounted) == volume.id) {
+    if (up()) return false;
+    const Result<int> status = run_briefly({folder() + "/bin/data-disk", "unmount"});
+    if (!status.ok() || *status != 0) return Failure{"cannot take Docker's volumes out of " + disk()};
+  }
+  std::error_code error;
+  std::filesystem::remove(link_to(volume), error);
+  if (error) return Failure{link_to(volume) + ": " + error.message()};
+  return true;
+}
+
+Pause Node::pause() const {
+  const std::string containers = control_group_of_engine(instance().id);
+  return Pause{freeze_command(containers, true), freeze_command(containers, false)};
 }
 
 Status<> Node::set_clock(Duration ahead) {

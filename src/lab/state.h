@@ -25,6 +25,7 @@ struct Group {
 struct ManagedNode {
   std::unique_ptr<Machine> machine;
   bool stays_down = false;  // the hub does not boot it again
+  bool has_ended = false;   // it is off, and goes once it has no volumes
   std::optional<Duration> down_since;
   std::optional<Duration> responded_at;  // when its agent last responded to a poll
   bool reported_unhealthy = false;
@@ -66,6 +67,14 @@ class EventLog {
 using Groups = std::map<std::string, Group>;              // by name
 using ManagedNodes = std::map<std::string, ManagedNode>;  // by instance id
 using BrokenNodes = std::map<std::string, std::string>;   // by instance id: why no machine could be made
+
+// Returns the group of an instance that is not terminating, or null.
+inline const Group* group_with(const Groups& groups, const std::string& instance) {
+  for (const auto& [name, group] : groups) {
+    if (group.templates.contains(instance)) return &group;
+  }
+  return nullptr;
+}
 
 inline bool leads_etcd(const Machine& machine) {
   return machine.health() && flag_at(object_at(*machine.health(), "etcd"), "leader");

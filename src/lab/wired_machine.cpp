@@ -5,6 +5,7 @@
 
 #include "base/json_fields.h"
 #include "lab/control_groups.h"
+#include "node/runtime/supervisor.h"
 
 namespace terrace::lab {
 
@@ -105,6 +106,26 @@ void WiredMachine::kill() {
     pid_ = 0;
   }
   health_.reset();
+}
+
+Status<> WiredMachine::attach(const Volume& volume) {
+  const Status<> plugged = plug(volume);
+  if (plugged.ok()) volumes_[volume.id] = volume;
+  return plugged;
+}
+
+Result<bool> WiredMachine::detach(const std::string& id) {
+  Result<bool> unplugged = unplug(volumes_.at(id));
+  if (unplugged.ok() && *unplugged) volumes_.erase(id);
+  return unplugged;
+}
+
+Result<int> WiredMachine::run_briefly(std::vector<std::string> command) const {
+  command.insert(command.begin(), {"timeout", "--signal=KILL", "20"});
+  node::ChildProcess process(effects().loop, std::move(command));
+  const Status<> started = process.launch();
+  if (!started.ok()) return Failure{started.error()};
+  return process.wait();
 }
 
 Task<std::optional<Json>> WiredMachine::request_health() {

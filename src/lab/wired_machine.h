@@ -34,6 +34,9 @@ class WiredMachine : public Machine {
   Status<> boot() final;
   void kill() final;
   bool up() final;
+  Status<> attach(const Volume& volume) final;
+  Result<bool> detach(const std::string& id) final;
+  const Volumes& volumes() const final { return volumes_; }
   void announce_termination() final { metadata_.set("meta-data/autoscaling/target-lifecycle-state", "Terminated"); }
   void set_tags(const std::map<std::string, std::string>& tags) final { metadata_.set_tags(tags); }
   Task<void> poll() final;
@@ -55,6 +58,11 @@ class WiredMachine : public Machine {
 
   // Prepares a boot, and sets the arguments and the environment of the machine's process.
   virtual Status<> prepare_boot(Contained* process) = 0;
+  // What attach() and detach() do in a kind of machine. volumes() changes afterwards.
+  virtual Status<> plug(const Volume& volume) = 0;
+  virtual Result<bool> unplug(const Volume& volume) = 0;
+  // Runs a program of the host that ends soon, and returns its exit status.
+  Result<int> run_briefly(std::vector<std::string> command) const;
 
   const node::ProgramEffects& effects() const { return place_.effects; }
   const std::string& folder() const { return place_.folder; }
@@ -68,6 +76,7 @@ class WiredMachine : public Machine {
   Placement place_;
   Connection connection_;
   MetadataService metadata_;
+  Volumes volumes_;
   pid_t pid_ = 0;
   int boots_ = 0;
   Duration next_poll_{0};

@@ -166,10 +166,13 @@ class Lab:
         if self.client is not None:
             os.killpg(self.client.pid, signal.SIGKILL)
             self.client.communicate()
+        faults = self.directory / "disks/faults"  # a disk was detached while a node used it
+        report = faults.read_text() + self.events() if faults.exists() else ""
         if self.directory.exists():
             # On a busy machine, deleting the nodes' images takes minutes.
             subprocess.run([TERRACE, "lab", "down", f"-dir={self.directory}"], env=environment(), capture_output=True, timeout=600)
         self.folder.cleanup()
+        assert not report, report
 
 
 def not_linearizable(operations):

@@ -2,7 +2,7 @@
 # What containers and machines have in common. Their scripts run in the node's folder and in the network of its router,
 # with these variables:
 #   ADDRESS  the node's address
-#   DISKS    the names of the attached disks, in their order: "xvdb xvdc xvda"
+#   DISKS    the names and serial numbers of the attached disks, in their order: "xvdb=vol01 xvdc=vol02 xvda=vol03"
 guest_mac=0e:00:00:00:00:01
 
 # Routes between the interface "guest" and the lab's bridge, and answers the guest's DHCP requests. The arguments are
