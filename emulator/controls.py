@@ -62,6 +62,7 @@ class Controls:
             "/next-zone": self.launches.zones.force,
             "/full-zones": lambda zones: setattr(self.launches.zones, "full", set(zones.split())),
             "/disks": self.volumes.list_disks,
+            "/fail-volume": self.volumes.failed.add,
             "/snapshot-seconds": lambda seconds: setattr(self.volumes, "snapshot_seconds", float(seconds)),
             "/stick-shutdowns": lambda instances: setattr(self.volumes, "stuck", set(instances.split())),
             "/publish-image": publish_image,

@@ -128,6 +128,7 @@ class Volumes:
         self.sizes: dict[str, int] = {}  # of the snapshots that clients have taken, in GiB
         self.pending: list[Any] = []  # snapshots
         self.creating: set[str] = set()  # volumes
+        self.failed: set[str] = set()  # volumes
         self.detaching: list[Any] = []  # attachments
         self.ending: list[Any] = []  # instances
 
@@ -181,7 +182,11 @@ class Volumes:
 
     def delay_snapshots(self) -> None:
         status = Volume.status.fget
-        Volume.status = property(lambda volume: "creating" if volume.id in self.creating else status(volume))
+
+        def with_more_states(volume: Any) -> Any:
+            return "error" if volume.id in self.failed else "creating" if volume.id in self.creating else status(volume)
+
+        Volume.status = property(with_more_states)
         Snapshot.volume_size = property(lambda snapshot: self.sizes.get(snapshot.id, snapshot.volume.size))
         Snapshot.progress = property(lambda snapshot: "0%" if snapshot.status == "pending" else "100%")
 

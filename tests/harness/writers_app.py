@@ -15,6 +15,7 @@ from polling import until
 DATABASES = ("sqlite", "postgres")
 POSTGRES = pathlib.Path("/usr/lib/postgresql/15")
 POSTGRES_USER = 999
+HUB = "169.254.254.1"
 # Appends "TIME LINE" to a file for each line that it receives.
 LISTENER = """
 import socketserver, sys, time
@@ -84,12 +85,15 @@ class Writers:
         self.lab = lab
         self.file = pathlib.Path(lab.folder.name, "acknowledged")
         self.file.touch()
-        lab.start_asking("listener", "-node=etcd-1", "-host", sys.executable, "-c", LISTENER, str(self.file))
+        member = lab.nodes()["etcd-1"]
+        # No program of this machine runs in the network of a QEMU machine.
+        place, self.address = (("-node=etcd-1", "-host"), member["address"]) if member["network"] else ((), HUB)
+        lab.start_asking("listener", *place, sys.executable, "-c", LISTENER, str(self.file))
 
     def compose(self) -> dict[str, Any]:
         common = {
             "image": "writers:1",
-            "environment": {"LISTENER": self.lab.nodes()["etcd-1"]["address"], "APP": "{{.Service.Name}}"},
+            "environment": {"LISTENER": self.address, "APP": "{{.Service.Name}}"},
             "deploy": {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}},
             "stop_signal": "SIGKILL",
         }

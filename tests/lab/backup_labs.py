@@ -12,6 +12,7 @@ import time
 from typing import Any
 
 import lab
+import lab_disks
 import notes_app
 import world
 import writers_app
@@ -218,7 +219,7 @@ class BadDays(BackupCase):
 
     def a_lost_volume_waits_for_its_restore(self) -> None:
         (home,) = self.containers("shop_sqlite")
-        self.swarm.run("replace", home)
+        lab_disks.lose(self.swarm, home)
         problem = until("status names the command", lambda: self.problems().get("app_volume_lost"), 300)
         self.assertEqual(problem["command"], "terrace apps restore shop -lost")
         self.swarm.until_joined(1)

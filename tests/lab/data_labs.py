@@ -6,6 +6,7 @@ import time
 from typing import Any
 
 import lab
+import lab_disks
 import swarm
 from polling import until
 from swarm_apps import AppsCase
@@ -51,7 +52,7 @@ class KeepingData(DataCase):
         self.begin_with_image("-workers=1")
         self.neither_rebalancing_nor_the_automatic_size_takes_a_volume()
         self.keep_two_idle_workers()
-        self.a_database_stays_with_its_volume_until_its_node_is_terminated()
+        self.a_database_stays_with_its_volume_until_its_disk_is_lost()
         self.swarm.until_joined(1)
         self.a_new_swarm_gets_its_volumes_and_its_shared_network_again()
 
@@ -85,7 +86,7 @@ class KeepingData(DataCase):
         self.terrace("apps", "remove", "-auto-approve", "wiki")
         self.swarm.until_joined(1)
 
-    def a_database_stays_with_its_volume_until_its_node_is_terminated(self) -> None:
+    def a_database_stays_with_its_volume_until_its_disk_is_lost(self) -> None:
         database = DATABASE | {"volumes": ["data:/data"]}
         said = self.deploy("shop", {"db": database}, volumes={"data": {}})
         self.assertIn("is lost with its node", " ".join(said.split()))
@@ -107,13 +108,13 @@ class KeepingData(DataCase):
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n" * 3)
 
         self.assertIn(f"{instance} has shop_data", self.terrace("roll", "-auto-approve", "-all", "worker", expect=1))
-        self.swarm.run("replace", home)
-        until("it runs elsewhere", lambda: set(self.containers("shop_postgres")) - {home}, 240)
+        lab_disks.lose(self.swarm, home)
+        until("status says so", lambda: "app_volume_lost" in self.terrace("status", "-json", expect=None), 120)
+        self.swarm.until_joined(1)
+        self.assertEqual(self.containers("shop_postgres"), {}, "it never starts empty by itself")
+        self.terrace("apps", "volumes", "create", "shop", "shop_data")
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n")
-        until("status says so", lambda: "app_volume_empty" in self.terrace("status", "-json", expect=None), 60)
-        said = self.terrace("apps", "scale", "shop", "postgres=1")
-        self.assertIn("without the data that it had", " ".join(said.split()))
-        self.assertNotIn("app_volume_empty", self.terrace("status", "-json", expect=None))
+        self.assertNotIn("app_volume_lost", self.terrace("status", "-json", expect=None))
 
     def a_new_swarm_gets_its_volumes_and_its_shared_network_again(self) -> None:
         self.deploy(

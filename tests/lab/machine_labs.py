@@ -7,6 +7,7 @@ import time
 
 import lab
 import lab_booted
+import lab_disks
 import swarm
 from lab_booted import BootedLab
 from polling import until
@@ -56,7 +57,7 @@ class Machines(lab.LabCase):
         self.assertEqual(self.lab.failed_units(node), [], node)
         each_disk = f"for each in / /var/lib/docker {data}; do disk=$(findmnt -no SOURCE $each); "
         serials = self.lab.sh(node, each_disk + "cat /sys/block/${disk#/dev/}/device/serial; done")
-        self.assertEqual(serials.split(), ["xvda", "xvdb", "xvdc"])
+        self.assertEqual(serials.split(), ["xvda", "xvdb", lab_disks.data_disk(self.lab, node).replace("-", "")])
         return self.lab.sh(node, each_disk + "cat /sys/block/${disk#/dev/}/device/address; done")
 
     def until_answers(self, node: str) -> None:

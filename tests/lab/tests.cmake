@@ -7,7 +7,7 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
-  Cloned FromSource ComposeUp Endings Cancelling Drill)
+  Cloned FromSource ComposeUp Endings Cancelling Surviving Drill)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
@@ -18,7 +18,7 @@ set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
 set(idle_classes Silence KeepingData BadUpdate ComposeUp Endings)
 # These emulate processors, and take two slots.
-set(qemu_classes Machines SharedVolumes VirtualAddresses)
+set(qemu_classes Machines SharedVolumes VirtualAddresses SurvivingUnflushed)
 
 # lab_test(CLASS[.CASE] SCRIPT [ARGUMENT...])
 function(lab_test case)

@@ -12,9 +12,11 @@ from collections.abc import Iterator
 
 import lab
 import lab_booted
+import lab_disks
 import public_shop
 import releases
 import swarm
+import writers_app
 from polling import until
 
 IMAGE_FILE = "nodes/etcd/files/etc/terrace/etcd.env"
@@ -83,6 +85,11 @@ class ReleasedCluster(lab_booted.BootedSwarm):
     def create(self, members: int, workers: int) -> None:
         image = pathlib.Path(self.folder.name, "web.tar")
         self.push(swarm.save_image(image, "web:1", ["httpd"], {"etc/answer": b"version 1\n"}))
+        self.launch(members, workers)
+        self.run("exec", self.old, "apps", "deploy", self.application("web", 1))
+        self.until_answers(1)
+
+    def launch(self, members: int, workers: int) -> None:
         self.run("exec", self.old, "new", "clusters/lab", "-region=us-west-2", "-allow-ssh-cidr=192.0.2.1/32")
         self.cwd /= "clusters/lab"
         etcd_env = self.cwd / IMAGE_FILE
@@ -92,8 +99,6 @@ class ReleasedCluster(lab_booted.BootedSwarm):
         self.run("exec", self.old, "up", "-auto-approve", "worker")
         self.until("all nodes are launched", lambda status: len(status["nodes"]) == members + workers)
         self.until_joined(members, 600)
-        self.run("exec", self.old, "apps", "deploy", self.application("web", 1))
-        self.until_answers(1)
 
     def terrace(self, *words: str) -> str:
         began = time.monotonic()
@@ -282,6 +287,24 @@ class FromTheLastRelease(BackupsCase):
         one.terrace("apps", "remove", "-auto-approve", "shop")
         self.reboot_worker()
         self.roll_and_restore(first)
+
+    def test_a_worker_with_the_old_agent_dies_and_loses_no_write(self) -> None:
+        self.one = one = ReleasedCluster(releases.etcd_version(releases.LAST))
+        self.addCleanup(one.close)
+        one.launch(1, 1)
+        folder = pathlib.Path(one.folder.name, "shop")
+        folder.mkdir()
+        one.push(writers_app.save_image(folder.parent / "writers.tar"))
+        writers = writers_app.Writers(one)
+        (folder / "compose.yaml").write_text(json.dumps(writers.compose()))
+        one.run("exec", one.old, "apps", "deploy", str(folder))
+        one.terrace("upgrade", "-auto-approve")
+        one.terrace("up", "-auto-approve", "existing")
+        one.terrace("config", "push", "-auto-approve", "-now", "etcd")
+        disk = lab_disks.data_disk(one, "worker-1")
+        until("the disk is kept", lambda: lab_disks.is_kept(one, disk), 180, one.logs)
+        self.assertFalse(one.runs_new_agent("worker-1"))
+        lab_disks.assert_writers_survive(one, writers, changes_zone=False, cuts_power=False)
 
 
 class FromAnOlderEtcd(UpgradeCase):

@@ -6,6 +6,7 @@ import tempfile
 
 import advice
 import lab
+import lab_disks
 import uploads_site
 from backup_labs import OVERWRITE, BackupCase
 from data_labs import with_deploy
@@ -27,7 +28,7 @@ class SharingVolumes(BackupCase):
             self.joined_groups_move_together,
             self.a_roll_takes_all_volumes_along,
             self.a_removed_volume_waits_for_its_restore,
-            self.a_dead_worker_loses_nothing_that_was_backed_up,
+            self.a_lost_disk_loses_nothing_that_was_backed_up,
             self.a_deleted_volume_is_migrated_again,
         ):
             part()
@@ -150,9 +151,9 @@ class SharingVolumes(BackupCase):
         self.terrace("apps", "restore", "-auto-approve", "shop")
         self.assert_serves("1", "3")
 
-    def a_dead_worker_loses_nothing_that_was_backed_up(self) -> None:
+    def a_lost_disk_loses_nothing_that_was_backed_up(self) -> None:
         (home,) = self.containers("shop_upload")
-        self.swarm.run("replace", home)
+        lab_disks.lose(self.swarm, home)
         advice.in_lab(self.swarm).fixes("app_volume_lost", "terrace apps restore shop")
         self.assert_serves("1", "3")
 
