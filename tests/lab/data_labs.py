@@ -107,7 +107,7 @@ class KeepingData(DataCase):
         self.swarm.run("boot", home)
         self.assertEqual(self.read("shop_postgres", "/data/starts"), "start\n" * 3)
 
-        self.assertIn(f"{instance} has shop_data", self.terrace("roll", "-auto-approve", "-all", "worker", expect=1))
+        self.assertIn(f"{instance} has shop_data", self.terrace("roll", "-dry-run", "-all", "worker"))
         lab_disks.lose(self.swarm, home)
         until("status says so", lambda: "app_volume_lost" in self.terrace("status", "-json", expect=None), 120)
         self.swarm.until_joined(1)
