@@ -2,6 +2,7 @@
 
 import advice
 import lab_booted
+import lab_disks
 import world
 from backup_labs import BUCKET, BackupCase
 from data_labs import DATABASE, PLAIN, with_deploy
@@ -26,7 +27,7 @@ class Advised(BackupCase):
         self.aws("s3", "mv", "--recursive", f"{BACKUPS}/aside/", f"{BACKUPS}/restic/")
         follow.fixes("backup_damaged", "terrace apps backup -check shop")
 
-        self.swarm.run("replace", "worker-1")
+        lab_disks.lose(self.swarm, "worker-1")
         follow.fixes("app_volume_lost", "terrace apps restore shop")
         self.assertEqual(self.read("shop_db", "/data/starts"), "start\nstart\n")
         follow.run("backup_unsealed", "terrace certs create")
