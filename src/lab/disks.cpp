@@ -176,7 +176,8 @@ void Disks::follow_detachments(Machine& machine, bool is_ending) {
     if (is_ending || !faults_.insert(fault).second) continue;
     events_.add(fault);
     const std::string text = fmt::format("{}\n", fmt::join(faults_, "\n"));
-    warnings_.check("recording a fault", effects_.files.write_atomic(path_of("faults"), text));
+    const Status<FileError> written = effects_.files.write_atomic(path_of("faults"), text);
+    if (!written.ok()) warnings_.warn("recording a fault", written.error().message);
   }
 }
 
