@@ -141,14 +141,15 @@ class Container final : public BootingMachine {
   // fsfreeze would outlast a lab that is killed meanwhile, and so would each process that waits for it.
   Pause pause() const override {
     const std::string group = control_group_of_container(instance().id);
-    return Pause{fmt::format("{}'{}' sync --file-system /opt/data || :", freeze_command(group, true),
-                             joined(shell(), "' '")),
-                 freeze_command(group, false)};
+    return Pause{
+        fmt::format("{}'{}' sync --file-system /opt/data || :", freeze_command(group, true), joined(shell(), "' '")),
+        freeze_command(group, false)};
   }
 
  private:
   Status<> plug(const Volume& volume) override {
-    if (volumes().contains(volume.id)) return loops_.contains(volume.id) ? follow_size(loops_.at(volume.id)) : Status<>();
+    if (volumes().contains(volume.id))
+      return loops_.contains(volume.id) ? follow_size(loops_.at(volume.id)) : Status<>();
     if (!up()) return {};
     const Result<int> minor = minor_of(volume);
     if (!minor.ok()) return Failure{minor.error()};
@@ -242,10 +243,10 @@ class VirtualMachine final : public BootingMachine {
     if (!up()) return {};
     const auto port = std::ranges::find(ports_, "");
     if (port == ports_.end()) return Failure{name() + " has no free port"};
-    Status<> told = tell_monitor(fmt::format(
-        "drive_add 0 file={0},format=raw,if=none,id={0},discard=unmap\n"
-        "device_add nvme,drive={0},id=nvme-{0},serial={0},bus=port{1}\n",
-        serial, port - ports_.begin()));
+    Status<> told =
+        tell_monitor(fmt::format("drive_add 0 file={0},format=raw,if=none,id={0},discard=unmap\n"
+                                 "device_add nvme,drive={0},id=nvme-{0},serial={0},bus=port{1}\n",
+                                 serial, port - ports_.begin()));
     if (told.ok()) *port = volume.id;
     return told;
   }

@@ -15,8 +15,8 @@ namespace {
 constexpr Duration kCopyPatience = std::chrono::hours(1);
 constexpr const char* kHeldMarker = ".held";
 
-// Copies $1 to $2, between the commands $3 and $4. While a plain node has mounted a folder, its "volumes" is a link, and
-// the lock keeps that in place (folder_disk.cpp).
+// Copies $1 to $2, between the commands $3 and $4. While a plain node has mounted a folder, its "volumes" is a link,
+// and the lock keeps that in place (folder_disk.cpp).
 constexpr const char* kCopyDisk = R"(
 set -e
 exec 9< "$1"
@@ -59,8 +59,8 @@ Machine* Disks::holder_of(const std::string& id) const {
 // Also counts a copy that has yet to begin, or to be tried again.
 bool Disks::is_being_read(const std::string& id) const {
   return std::ranges::any_of(copies_, [&](const auto& each) { return each.second == id; }) ||
-         std::ranges::any_of(listed_,
-                             [&](const auto& each) { return each.second.source == id && !sizes_.contains(each.first); });
+         std::ranges::any_of(
+             listed_, [&](const auto& each) { return each.second.source == id && !sizes_.contains(each.first); });
 }
 
 bool Disks::knows(const std::string& instance) const {
@@ -113,7 +113,8 @@ Status<> Disks::make(const std::string& id, const Listed& listed) {
 Task<void> Disks::copy(std::string source, std::string id) {
   Machine* holder = holder_of(source);
   const Pause pause = holder && holder->up() ? holder->pause() : Pause{":", ":"};
-  std::vector<std::string> command = {"sh", "-c", kCopyDisk, "sh", path_of(source), path_of(id), pause.begin, pause.end};
+  std::vector<std::string> command = {"sh",        "-c",        kCopyDisk, "sh", path_of(source),
+                                      path_of(id), pause.begin, pause.end};
   const Result<std::string> done = co_await node::output_of_program(effects_.loop, std::move(command), kCopyPatience);
   warnings_.check("copying " + source + " to " + id, done);
   copies_.erase(id);

@@ -180,7 +180,8 @@ Status<> Node::prepare_boot(Contained* process) {
 }
 
 Status<> Node::plug(const Volume& volume) {
-  if (!has_data_disk() || volume.device == "xvda" || volume.device == "xvdb" || volumes().contains(volume.id)) return {};
+  if (!has_data_disk() || volume.device == "xvda" || volume.device == "xvdb" || volumes().contains(volume.id))
+    return {};
   std::error_code error;
   std::filesystem::create_directories(directory_of(link_to(volume)), error);
   if (!error) std::filesystem::create_directory_symlink(volume.path, link_to(volume), error);
