@@ -54,7 +54,7 @@ const Mutation kMutations[] = {
     {"a node without a quorum forms a cluster again", [](Policy& policy) { policy.never_form_again = false; },
      lost_disks, 1},
     {"nobody counts the quorum before a removal", [](Policy& policy) { policy.check_quorum = false; },
-     [](Chaos& chaos) { chaos.departures = chaos.terminations = chaos.wipes = true; }, 97},
+     [](Chaos& chaos) { chaos.departures = chaos.terminations = chaos.wipes = true; }, 3123},
     {"a node trusts whatever data lie on its disk", [](Policy& policy) { policy.own_data_only = false; },
      [](Chaos& chaos) { chaos.copied_disks = chaos.terminations = true; }, 3},
     {"a disk that is away is taken for an empty one", [](Policy& policy) { policy.wait_for_disk = false; },
