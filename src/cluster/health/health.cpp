@@ -233,8 +233,8 @@ class Judge {
                  reported_s > 0 ? "etcd has not reported for " + age_text(reported_s, facts_.now_s)
                                 : std::string("etcd's report has no valid time"),
                  fmt::format("etcd has lost its quorum and has no leader, or its nodes cannot reach the bucket. The "
-                             "last report had {}.",
-                             counted));
+                             "last report had {}.{}",
+                             counted, restore_outlook(facts_)));
     } else if (healthy <= voters / 2 || report.leader == 0) {
       add_outage("etcd_no_quorum", "etcd has lost its quorum",
                  fmt::format("etcd has {}{}. It needs {}.", counted, report.leader == 0 ? " and no leader" : "",

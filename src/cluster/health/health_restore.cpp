@@ -86,6 +86,13 @@ Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const s
                              "not have booted."});
 }
 
+std::string restore_outlook(const HealthFacts& facts) {
+  const RestoreWait* wait = restore_wait(facts);
+  if (wait == nullptr || wait->hold != RestoreHold::kNotTerminated) return {};
+  return fmt::format(" etcd restores itself only once EC2 shows as terminated: {}.",
+                     some_of({wait->names.begin(), wait->names.end()}));
+}
+
 std::vector<Problem> restore_notices(const HealthFacts& facts) {
   if (!facts.recovery) return {};
   for (const AutomaticRestore& each : facts.recovery->restores | std::views::reverse) {

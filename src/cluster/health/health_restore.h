@@ -14,6 +14,9 @@ const RestoreWait* restore_wait(const HealthFacts& facts);
 // Returns the problem of a cluster whose members are all gone, or whose quorum is. `loss` is a sentence on that.
 Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const std::string& loss, bool are_all_gone);
 
+// Returns a space and a sentence if a new node waits for members that still have instances, else nothing.
+std::string restore_outlook(const HealthFacts& facts);
+
 // Returns a notice for a day after an automatic restore.
 std::vector<Problem> restore_notices(const HealthFacts& facts);
 

@@ -338,6 +338,9 @@ TEST(Health, SaysWhyEtcdDoesNotRestoreItself) {
   EXPECT_THAT(said(RestoreHold::kUnreadable, {"etcd/repairs.json"}), HasSubstr("cannot read etcd/repairs.json"));
   EXPECT_THAT(said(RestoreHold::kTooSoon, {}), HasSubstr("not before " + time_ago(int64_t{-5} * 3600)));
   EXPECT_THAT(said(RestoreHold::kNoSnapshot, {}), HasSubstr("no snapshot"));
+  facts.recovery->terminated.clear();
+  facts.etcd->time = time_ago(600);
+  EXPECT_THAT(said(RestoreHold::kNotTerminated, {"i-e1"}), MatchesRegex("etcd_old_report: .*terminated: i-e1.*"));
 }
 
 TEST(Health, ALeaderWhoseClockIsBehindHasNotLostItsQuorum) {
