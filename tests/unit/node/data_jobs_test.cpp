@@ -342,7 +342,7 @@ TEST(DataJobs, ARestoreStopsNothingWithoutRoomForItsFiles) {
     for (const uint64_t room : {99U, 100U}) {
       Outage outage(DataJobKind::kRestore);
       outage.job().request.source.value().parts.at(0).bytes = 100;
-      outage.world.reports["i-a"].node.emplace().disks["docker"] = {1000 - room, 1000};
+      outage.world.reports["i-a"].node.emplace().disks = {{"data", {1000 - room, 1000}}, {"docker", {0, 1000}}};
       if (has_driver) outage.world.docker.services.at(0).task.mounts.at(0).volume_options["DriverConfig"]["Name"] = "x";
       outage.play(Fault::kError, [] { return false; });
       EXPECT_EQ(outage.job().has_replaced, has_driver || room == 100);
