@@ -58,7 +58,7 @@ class Drill:
             amiss[:] = [f"status is {verdict.status}: {verdict.codes}"] * (verdict.status != "healthy")
             amiss.extend(f"{service} is not on two workers" for service in self.scene.crowded())
             time.sleep(2)  # lets the clients ask, and leaves the processors to the lab
-            answered = {each.stream for each in self.scene.requests() if each.began > since and not each.error}
+            answered = self.scene.answered(since)
             amiss.extend(f"{stream} does not answer" for stream in {"notes", "shop", *WRITES} - answered)
             return not amiss
 
@@ -114,7 +114,7 @@ def main() -> int:
     parser = argparse.ArgumentParser("./terrace-dev drill", description=__doc__)
     parser.add_argument("steps", metavar="STEPS", type=int, nargs="?", default=20)
     parser.add_argument("-seed", metavar="N", type=int, default=random.randrange(1_000_000))
-    parser.add_argument("-data", action="store_true", help="take only backups, restores, moves and lost volumes")
+    parser.add_argument("-data", action="store_true", help="take only backups, restores, moves and lost workers")
     options = parser.parse_args()
     missing.require_root()
     plan = plan_of(options.seed, options.steps, options.data)

@@ -127,6 +127,6 @@ class Faults:
 
     @contextlib.contextmanager
     def terminate(self, step: Step) -> Iterator[None]:
-        """Spares the volumes. The operations lose_node and lose_volume do not."""
+        """Spares the volumes. The operations lose_node and lose_home do not."""
         self.lab.run("replace", self.node(step, but=map(self.scene.home, LAST_WRITTEN)))
         yield

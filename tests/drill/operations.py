@@ -5,15 +5,17 @@ import itertools
 import json
 import shutil
 import time
+from collections.abc import Collection
 from typing import Any
 
-import advice
 from judges import Outage
 from plan import BROKEN, Step
 from polling import until
-from scene import LAST_WRITTEN, ON_VOLUMES, STREAMS_OF, WRITES_OF, Scene, Violation
+from scene import LAST_WRITTEN, ON_VOLUMES, STREAMS, STREAMS_OF, WRITES_OF, Scene, Violation
 
 STILL_RUNNING = 2
+COMING_BACK = 300  # seconds for each part of the way back after a termination
+SETTLING = 20  # seconds after the first answer, until all proxies have the new tasks
 
 
 class Operations:
@@ -117,25 +119,43 @@ class Operations:
     def some_home(self, step: Step) -> str:
         return self.scene.home(list(LAST_WRITTEN)[step.choice // 13 % len(LAST_WRITTEN)])
 
-    def lose_volume(self, step: Step) -> None:
-        self.terminate(step, self.some_home(step))
+    def lose_home(self, step: Step) -> None:
+        """AWS terminates a worker with a volume. In half of the steps, it has lost power before."""
+        self.terminate(self.some_home(step), has_crashed=step.choice % 2 == 1)
 
     def lose_node(self, step: Step) -> None:
-        names = sorted(set(self.scene.lab.all_nodes()) - {self.scene.home("notes_data")})
-        self.terminate(step, names[step.choice // 7 % len(names)])
+        names = sorted(self.scene.lab.all_nodes())
+        self.terminate(names[step.choice // 7 % len(names)], has_crashed=False)
 
-    def terminate(self, step: Step, node: str) -> None:
-        """Follows the advice of `status`. Only the writes to volumes since the last backup may be lost."""
-        apps, history = self.scene.apps_on(node), self.scene.history
-        for app in apps:
-            self.back_up(step, app)
-        history.faults.append(fault := Outage([], time.time()))
-        with self.scene.outage([stream for app in apps for stream in STREAMS_OF[app]], 20):
-            self.scene.lab.run("replace", node)
-            for app in apps:
-                advice.in_lab(self.scene.lab).run("app_volume_lost", f"terrace apps restore {app}")
-                history.undone.append(Outage([ON_VOLUMES[app]], self.backups[app][1], time.time()))
+    def lose_member(self, step: Step) -> None:
+        """An etcd node dies. If it was the only one, etcd restores itself, and each task restarts."""
+        scene, names = self.scene, sorted(self.scene.lab.nodes("etcd"))
+        if len(names) > 1:
+            self.terminate(names[step.choice // 7 % len(names)], has_crashed=True)
+            return
+        before = scene.tasks()
+        with scene.outage(STREAMS, SETTLING):
+            self.terminate(names[0], has_crashed=True)
+            until("each task has stopped", lambda: not before & scene.tasks(), COMING_BACK, pause=2)
+            self.until_answered(STREAMS)
+
+    def terminate(self, node: str, has_crashed: bool) -> None:
+        """Nobody acts, and there is no backup before it. No write may be lost."""
+        scene, streams = self.scene, self.scene.streams_on(node)
+        scene.history.faults.append(fault := Outage([], time.time()))
+        with scene.outage(streams, SETTLING):
+            if has_crashed:
+                with scene.outage(STREAMS if node.startswith("worker") else [], 30):
+                    scene.lab.run("kill", "-stay", node)
+            scene.lab.run("replace", node)
+            if streams:
+                until(f"{node} has ended", lambda: node not in scene.lab.all_nodes(), COMING_BACK, pause=2)
+                self.until_answered(streams)
         fault.ended = time.time()
+
+    def until_answered(self, streams: Collection[str]) -> None:
+        since = time.time()
+        until(f"{', '.join(streams)} answer", lambda: self.scene.answered(since) >= set(streams), COMING_BACK, pause=2)
 
     def move(self, step: Step) -> None:
         home = self.some_home(step)
@@ -169,8 +189,8 @@ class Operations:
             raise Violation(f"the exit code is 0, and the job is {job}")
         return job
 
-    def back_up(self, step: Step, app: str = "") -> None:
-        app, began = app or step.app, time.time()
+    def back_up(self, step: Step) -> None:
+        app, began = step.app, time.time()
         with self.scene.outage([ON_VOLUMES[app]], 0):
             job = self.data_job(step, "backup", app)
         if job.get("state") == "succeeded":

@@ -9,7 +9,8 @@ OPERATIONS = (
     *("rollback", "scale", "good_secret", "bad_secret", "rotate", "run", "remove_and_deploy"),
     *("roll", "reboot", "resize", "deploy_from_two_clones", "kill_and_repeat_a_deploy"),
 )
-DATA_OPERATIONS = ("back_up", "restore", "move", "lose_volume")
+DATA_OPERATIONS = ("back_up", "restore", "move", "lose_home")
+LOSSES = ("lose_node", "lose_home", "lose_member")
 UPKEEP_OPERATIONS = ("restart", "maintenance")
 # These stop an application, or its tasks with volumes, on purpose.
 PLANNED_STOPS = ("remove_and_deploy", "maintenance", "back_up", "restore", "move", "roll", "resize", "reboot")
@@ -36,7 +37,7 @@ class Step:
         """Returns the total that the step's requests count for."""
         if self.operation in PLANNED_STOPS:
             return "planned stops"
-        return "faults" if self.fault or self.operation in ("lose_node", "lose_volume") else "deploys"
+        return "faults" if self.fault or self.operation in LOSSES else "deploys"
 
     def __str__(self) -> str:
         parts = [self.operation, self.fault and f"{self.fault} ({self.seconds} s)"]
@@ -53,9 +54,9 @@ class Plan:
 def plan_of(seed: int, count: int, only_data: bool = False) -> Plan:
     """A longer plan of the same seed begins with the same steps."""
     dice, data_dice = random.Random(seed), random.Random(f"data {seed}")
-    upkeep_dice = random.Random(f"upkeep {seed}")
+    upkeep_dice, etcd_dice = random.Random(f"upkeep {seed}"), random.Random(f"etcd {seed}")
     members, workers = dice.choice((1, 3)), dice.choice((2, 3))
-    steps = []
+    steps: list[Step] = []
     for _ in range(count):
         operation, fault = dice.choice(OPERATIONS), dice.choice(FAULTS)
         parts = dice.choices([(operation, None), (None, fault), (operation, fault)], (5, 3, 2))[0]
@@ -63,7 +64,10 @@ def plan_of(seed: int, count: int, only_data: bool = False) -> Plan:
             parts = upkeep_dice.choice(UPKEEP_OPERATIONS), parts[1]
         if only_data or data_dice.random() < 0.15:
             parts = data_dice.choice(DATA_OPERATIONS), data_dice.choice((None, fault, fault, fault))
-        if parts == (None, "terminate") or parts[0] == "lose_volume":  # the operator's backup must come first
+        if parts == (None, "terminate") or parts[0] == "lose_home":
             parts = parts[0] or "lose_node", None
+        # etcd restores itself only once in six hours.
+        if etcd_dice.random() < 0.1 and not only_data and all(each.operation != "lose_member" for each in steps):
+            parts = "lose_member", None
         steps.append(Step(*parts, dice.randrange(1 << 16), dice.choice((5, 10, 20, 40, 40, 120))))
     return Plan(members, workers, tuple(steps))

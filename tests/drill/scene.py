@@ -120,6 +120,10 @@ class Scene:
     def requests(self) -> list[Request]:
         return [Request(**json.loads(line)) for line in self.record.read_text().split("\n")[:-1]]
 
+    def answered(self, since: float) -> set[str]:
+        """Returns the streams in which a later request has succeeded."""
+        return {each.stream for each in self.requests() if each.began > since and not each.error}
+
     def verdict(self, stack: str = "s3") -> Verdict:
         """Any stack gives the cluster's health. A plan of all of them keeps the emulator busy for seconds."""
         began = time.time()
@@ -161,6 +165,10 @@ class Scene:
         listing = "docker", "ps", "--format={{.Names}}"
         workers = self.lab.nodes("worker")
         return {name: self.lab.run("exec", f"-node={name}", *listing, expect=None).split() for name in workers}
+
+    def tasks(self) -> set[str]:
+        """Returns the names of the applications' running containers."""
+        return {name for own in self.containers().values() for name in own if name.partition("_")[0] in COMPOSE}
 
     def crowded(self) -> list[str]:
         """Returns the services that run on fewer than two workers."""

@@ -71,9 +71,12 @@ class Judges(unittest.TestCase):
     def test_a_seed_repeats_its_steps_and_the_seeds_have_all_kinds(self) -> None:
         steps = [step for seed in range(10) for step in plan.plan_of(seed, 50).steps]
         self.assertEqual(plan.plan_of(0, 20).steps, tuple(steps[:20]))
-        operations = {None, "lose_node", *plan.OPERATIONS, *plan.DATA_OPERATIONS, *plan.UPKEEP_OPERATIONS}
+        operations = {None, *plan.LOSSES, *plan.OPERATIONS, *plan.DATA_OPERATIONS, *plan.UPKEEP_OPERATIONS}
         self.assertEqual({step.operation for step in steps}, operations)
         self.assertEqual({step.fault for step in steps}, {None, *plan.FAULTS})
+
+    def test_a_plan_needs_at_most_one_automatic_restore_of_etcd(self) -> None:
+        self.assertEqual([step.operation for step in plan.plan_of(0, 500).steps].count("lose_member"), 1)
 
 
 if __name__ == "__main__":
