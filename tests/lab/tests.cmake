@@ -57,6 +57,6 @@ foreach(script ${scripts})
   endforeach()
 endforeach()
 
-# One seed of the drill: a broken and two good deploys, lost gossip, a frozen manager and a terminated node
-# with a volume.
-lab_test(Drill ${PROJECT_SOURCE_DIR}/tests/drill/drill.py 6 -seed 1025)
+# One seed of the drill: the death of the only etcd node, a broken and a good deploy, a terminated worker with a volume,
+# and lost gossip.
+lab_test(Drill ${PROJECT_SOURCE_DIR}/tests/drill/drill.py 5 -seed 115466)
