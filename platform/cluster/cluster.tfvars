@@ -72,8 +72,12 @@ backups = "@BACKUPS@"
 # worker_disk_gib      = { root = 16, docker = 12, data = 100 }
 
 # Runs workers as Spot Instances, preferring the cheapest type that has capacity. The first on_demand_base workers are
-# On-Demand Instances, and so are on_demand_percent percent of the others.
+# On-Demand Instances, and so are on_demand_percent percent of the others. If those numbers change, AWS replaces workers.
 # worker_spot = { instance_types = ["c7i-flex.large", "m7i-flex.large"], on_demand_base = 1, on_demand_percent = 0 }
+
+# Minutes between the snapshots of each data disk that holds volumes. If a zone is lost, so are the writes since the
+# last one. 0 takes no regular snapshots.
+# disk_snapshot_minutes = 15
 
 # Admiral nodes are an optional group for shared services, such as CI, a private registry and monitoring.
 # admiral_load_balancers lists the load balancers in front of them: "ci", "dockerhub" or both.

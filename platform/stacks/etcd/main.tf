@@ -33,6 +33,22 @@ data "terraform_remote_state" "iam" {
   }
 }
 
+# Without this object the swarm's leader uses the default, and an idle cluster makes no request for it.
+resource "aws_s3_object" "disks" {
+  count = var.disk_snapshot_minutes == 15 ? 0 : 1
+
+  bucket       = local.cloudinit_bucket
+  key          = "etcd/settings/disks.json"
+  content      = jsonencode({ snapshot_minutes = var.disk_snapshot_minutes })
+  content_type = "application/json"
+
+  override_provider {
+    default_tags {
+      tags = {}
+    }
+  }
+}
+
 module "node_config" {
   source = "../../modules/node-config"
 

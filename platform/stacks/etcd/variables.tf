@@ -20,6 +20,18 @@ variable "etcd_instance_type" {
   }
 }
 
+variable "disk_snapshot_minutes" {
+  description = "Minutes between the snapshots of each data disk that holds volumes. If a zone is lost, so are the writes since the last one. 0 takes no regular snapshots. Changes a running cluster: in place."
+  type        = number
+  default     = 15
+  nullable    = false
+
+  validation {
+    condition     = floor(var.disk_snapshot_minutes) == var.disk_snapshot_minutes && var.disk_snapshot_minutes >= 0 && var.disk_snapshot_minutes <= 10080
+    error_message = "disk_snapshot_minutes must be a whole number from 1 to 10080, or 0 for no regular snapshots."
+  }
+}
+
 variable "etcd_disk_gib" {
   description = "Volume sizes of each etcd node in GiB: root for the operating system, docker for images and containers, data for etcd's data. Changes a running cluster: with a roll."
   type = object({

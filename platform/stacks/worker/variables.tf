@@ -56,7 +56,7 @@ variable "worker_disk_gib" {
 }
 
 variable "worker_spot" {
-  description = "Spot Instances for the workers: the instance types, the number of workers that are always On-Demand, and the On-Demand percentage of the others. null uses no Spot Instances. Running workers are unchanged until terrace roll -all. Changes a running cluster: with a roll."
+  description = "Spot Instances for the workers: the instance types, the number of workers that are always On-Demand, and the On-Demand percentage of the others. null uses no Spot Instances. If the number of Spot or On-Demand workers changes, AWS replaces running workers to match, and the plan names their volumes. Other instance types reach running workers with terrace roll -all. Changes a running cluster: with a roll."
   type = object({
     instance_types    = list(string)
     on_demand_base    = optional(number, 0)

@@ -16,6 +16,7 @@ cluster::Intent RunFlags::intent() const {
   return {.mode = mode(),
           .consent = consent,
           .is_saved = saved != nullptr,
+          .is_targeted = !targets.empty() || !excludes.empty(),
           .force = force,
           .listed_app = listed_app,
           .takes_lock = lock && !has_cluster_lock,

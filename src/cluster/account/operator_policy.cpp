@@ -22,7 +22,7 @@ constexpr const char* kCommandReads =
     "sns:ListSubscriptionsByTopic ec2:DescribeAvailabilityZones ec2:DescribeInstanceConnectEndpoints "
     "ec2:DescribeImages ec2:DescribeInstanceTypeOfferings ec2:DescribeInstanceTypes ec2:DescribeInstances "
     "ec2:DescribeKeyPairs ec2:DescribeLaunchTemplateVersions ec2:DescribeVpcs ec2:GetConsoleOutput "
-    "ec2:GetEbsDefaultKmsKeyId ecr:DescribeImages "
+    "ec2:DescribeSnapshots ec2:DescribeVolumes ec2:GetEbsDefaultKmsKeyId ecr:DescribeImages "
     "elbv2:DescribeTargetHealth iam:GetOpenIDConnectProvider route53:GetHostedZone "
     "acm:DescribeCertificate route53:ListResourceRecordSets "
     "freetier:GetAccountPlanState iam:ListRoles route53:ListHostedZones s3:ListBuckets s3:GetObject "
@@ -31,6 +31,7 @@ constexpr const char* kCommandReads =
 constexpr const char* kCommandChanges =
     "autoscaling:TerminateInstanceInAutoScalingGroup autoscaling:UpdateAutoScalingGroup "
     "cloudwatch:SetAlarmState ec2:CreateTags logs:FilterLogEvents "
+    "ec2:DeleteSnapshot ec2:DeleteVolume ec2:ModifyVolume "
     "ecr:BatchCheckLayerAvailability ecr:BatchGetImage ecr:GetAuthorizationToken ecr:GetDownloadUrlForLayer "
     "ecr:CompleteLayerUpload ecr:InitiateLayerUpload ecr:PutImage ecr:UploadLayerPart "
     "ec2:DeleteKeyPair ec2:ImportKeyPair s3:CopyObject s3:CreateBucket s3:DeleteObject s3:DeleteObjects "

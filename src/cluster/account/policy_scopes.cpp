@@ -53,7 +53,7 @@ constexpr std::string_view kManagedSecrets = "secretsmanager:{r}:{a}:secret:{t}!
 // Of the cloudinit bucket. The others have etcd's data, the swarm's token, or applications' files, logs and commands.
 constexpr std::string_view kReadersKeys =
     "*/apply.json */ignition.json */roll.json */terraced-* etcd/apps/bell.json etcd/apps/databases.json "
-    "etcd/apps/history.json etcd/events.json operations.json "
+    "etcd/apps/disk*.json etcd/apps/history.json etcd/events.json etcd/recovery.json operations.json "
     "etcd/apps/rotations/* etcd/apps/status.json etcd/apps/volumes.json etcd/apps/wanted/* etcd/backup.json "
     "etcd/certificates/*.pem etcd/cluster.json etcd/initial-cluster etcd/machines.json etcd/nodes/* etcd/problems/* "
     "etcd/repairs.json etcd/roll-record.json etcd/settings/* etcd/status.json etcd/upgrade.json lock.json "

@@ -24,6 +24,7 @@ class TimelineReader {
     add_running_command();
     add_applications();
     add_repairs();
+    add_disks();
     add_restores();
     if (const std::optional<UpdateHold> hold = read(kUpdateRequest).value_or(UpdateRequest()).hold)
       add({{hold->time_s, "reboot", "", "Updates are held. " + hold->why, "", {hold->who}}});
@@ -82,6 +83,16 @@ class TimelineReader {
     for (const AutomaticRestore& each : recovery.restores) {
       if (each.has_happened(marker))
         add({{each.time, "repair", each.instance, restore_text(each), outcome::kSucceeded}});
+    }
+  }
+
+  void add_disks() {
+    const DiskBook book = read(kDiskBook).value_or(DiskBook());
+    for (const DiskEvent& each : book.events) {
+      const char* result = each.kind == "failed" || each.kind == "lost" ? outcome::kFailed
+                           : each.kind == "arrived"                     ? outcome::kSucceeded
+                                                                        : "";
+      add({{each.time, "disk", each.instance.empty() ? each.volume : each.instance, each.text, result}});
     }
   }
 

@@ -79,7 +79,7 @@ Diagnostics backup_warnings(const Plans& plans) {
   Diagnostics diagnostics;
   if (any_change(plans, turns_backups_off))
     diagnostics.warning("This plan turns backups off",
-                        "The cluster will take no backups, and a roll will delete volumes instead of moving them. To "
+                        "The cluster will take no backups, and volumes can then move only with their whole disk. To "
                         "keep both, restore backups in cluster.tfvars.");
   const BackupSettings planned = planned_backups(plans);
   if (is_unreachable(planned))

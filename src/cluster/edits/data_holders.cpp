@@ -45,9 +45,52 @@ bool renews_nodes(const plan::ResourceChange& change) {
   return (refresh.has_content() && refresh.length() > 0) || lang::number_of(change.after, "max_instance_lifetime") > 0;
 }
 
-bool terminates_nodes(const plan::ResourceChange& change) {
-  if (change.action != plan::Action::kUpdate) return removes(change);
-  return nodes_after(change) < lang::number_of(change.before, "desired_capacity") || renews_nodes(change);
+// Returns how many of a group's nodes are On-Demand, or nullopt if only the apply will tell. AWS rounds up.
+std::optional<int64_t> on_demand_nodes(const lang::Value& group, int64_t nodes) {
+  lang::Value block = group.without_marks_deep();
+  for (const char* name : {"mixed_instances_policy", "instances_distribution"}) {
+    const lang::Value list = block.attribute(name);
+    if (!list.is_known()) return std::nullopt;
+    if (list.is_null() || list.length() == 0) return nodes;
+    block = list.elements()[0];
+  }
+  constexpr const char* kBase = "on_demand_base_capacity";
+  constexpr const char* kPercent = "on_demand_percentage_above_base_capacity";
+  if (!block.attribute(kBase).is_known() || !block.attribute(kPercent).is_known()) return std::nullopt;
+  const int64_t base = std::min(nodes, lang::number_of(block, kBase));
+  return base + ((nodes - base) * lang::number_of(block, kPercent, 100) + 99) / 100;
+}
+
+// Auto Scaling then replaces running instances to match (API reference, UpdateAutoScalingGroup).
+bool changes_share_of_spot(const plan::ResourceChange& change) {
+  const std::array sizes = {lang::number_of(change.before, "desired_capacity"), nodes_after(change)};
+  return sizes[0] > 0 && std::ranges::any_of(sizes, [&](int64_t nodes) {
+           return on_demand_nodes(change.before, nodes) != on_demand_nodes(change.after, nodes);
+         });
+}
+
+bool removes_nodes(const plan::ResourceChange& change) {
+  if (change.action != plan::Action::kUpdate) return removes(change) && !plan::is_replace(change.action);
+  return nodes_after(change) < lang::number_of(change.before, "desired_capacity");
+}
+
+bool replaces_nodes(const plan::ResourceChange& change) {
+  if (change.action != plan::Action::kUpdate) return removes(change) && plan::is_replace(change.action);
+  return renews_nodes(change) || changes_share_of_spot(change);
+}
+
+// Returns the names of the groups of workers and admiral nodes whose change is one of these.
+std::vector<std::string> groups_whose_change(const Plans& plans, bool (*is_one)(const plan::ResourceChange&)) {
+  std::vector<std::string> names;
+  for (const auto& [stack, plan] : plans) {
+    if (stack == "etcd") continue;
+    for (const plan::ResourceChange& change : plan->changes) {
+      const state::ResourceAddress& resource = plan->resource_of(change).address;
+      if (resource.type == "aws_autoscaling_group" && resource.mode == state::Mode::kManaged && is_one(change))
+        names.push_back(lang::text_of(change.before, "id"));
+    }
+  }
+  return names;
 }
 
 bool is_etcd_group(const std::string& stack, const std::string& type) {
@@ -80,17 +123,15 @@ std::optional<DataLoss> loss_of(const std::string& stack, const state::ResourceA
 }  // namespace
 
 std::vector<std::string> shrinking_groups(const Plans& plans) {
-  std::vector<std::string> names;
-  for (const auto& [stack, plan] : plans) {
-    if (stack == "etcd") continue;
-    for (const plan::ResourceChange& change : plan->changes) {
-      const state::ResourceAddress& resource = plan->resource_of(change).address;
-      if (resource.type == "aws_autoscaling_group" && resource.mode == state::Mode::kManaged &&
-          terminates_nodes(change))
-        names.push_back(lang::text_of(change.before, "id"));
-    }
-  }
-  return names;
+  return groups_whose_change(plans, removes_nodes);
+}
+
+std::vector<std::string> renewed_groups(const Plans& plans) {
+  return groups_whose_change(plans, replaces_nodes);
+}
+
+bool terminates_nodes(const Plans& plans) {
+  return !shrinking_groups(plans).empty() || !renewed_groups(plans).empty();
 }
 
 std::map<std::string, int64_t> smaller_groups(const Plans& plans) {
@@ -98,7 +139,7 @@ std::map<std::string, int64_t> smaller_groups(const Plans& plans) {
   for (const auto& [stack, plan] : plans) {
     for (const plan::ResourceChange& change : plan->changes) {
       if (plan->resource_of(change).address.type == "aws_autoscaling_group" && change.action == plan::Action::kUpdate &&
-          terminates_nodes(change) && !renews_nodes(change) && nodes_after(change) > 0)
+          removes_nodes(change) && nodes_after(change) > 0)
         sizes[lang::text_of(change.before, "id")] = nodes_after(change);
     }
   }
@@ -115,7 +156,7 @@ std::vector<DataLoss> data_losses(const Plans& plans) {
     for (const plan::ResourceChange& change : plan->changes) {
       const state::ResourceAddress& resource = plan->resource_of(change).address;
       const bool empties_etcd = is_etcd_group(stack, resource.type) && change.action == plan::Action::kUpdate &&
-                                nodes_after(change) == 0 && terminates_nodes(change);
+                                nodes_after(change) == 0 && removes_nodes(change);
       if (!removes(change) && !empties_etcd) continue;
       std::optional<DataLoss> loss = loss_of(stack, resource, change.key, change.before);
       if (!loss) continue;
@@ -143,7 +184,7 @@ std::vector<DataLoss> vanished_holders(const Plans& plans) {
 }
 
 bool may_lose_data(const Plans& plans) {
-  return !data_losses(plans).empty() || !vanished_holders(plans).empty() || !shrinking_groups(plans).empty();
+  return !data_losses(plans).empty() || !vanished_holders(plans).empty() || terminates_nodes(plans);
 }
 
 }  // namespace terrace::cluster

@@ -34,9 +34,13 @@ std::vector<DataLoss> vanished_holders(const Plans& plans);
 // Returns false if the plans alone show that they lose nothing.
 bool may_lose_data(const Plans& plans);
 
-// Returns the names of the groups of workers and admiral nodes of which the plans terminate nodes.
+// Returns the names of the groups of workers and admiral nodes that the plans delete or make smaller.
 std::vector<std::string> shrinking_groups(const Plans& plans);
-// Returns the new sizes of those that only get smaller, and keep a node.
+// The same for those whose nodes AWS replaces after the plans, as it does when their share of Spot changes.
+std::vector<std::string> renewed_groups(const Plans& plans);
+// Returns whether there is a group of either kind.
+bool terminates_nodes(const Plans& plans);
+// Returns the new sizes of the groups that get smaller, and keep a node.
 std::map<std::string, int64_t> smaller_groups(const Plans& plans);
 
 }  // namespace terrace::cluster

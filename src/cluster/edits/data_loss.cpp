@@ -1,17 +1,21 @@
 #include "cluster/edits/data_loss.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <ranges>
 
 #include "cluster/data_requests.h"
+#include "cluster/edits/node_changes.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/running_versions.h"
 
 namespace terrace::cluster {
 
 namespace {
+
+constexpr const char* kRenewalText = "AWS replaces running nodes to match the changed group, without a roll.";
 
 std::string loss_line(const DataLoss& loss, std::string_view fate) {
   return fmt::format("  {} {} is {} ({} in the stack {})\n", loss.kind, loss.name, fate, loss.address, loss.stack);
@@ -90,22 +94,89 @@ Status<> add_shrinking_groups(Directory& directory, const Effects& effects, Loss
   return {};
 }
 
+// Adds the nodes that AWS may replace after the plans, unless they leave anyway. Returns them.
+Result<std::vector<Node>> add_renewed_groups(Directory& directory, const Plans& plans, Losses& losses,
+                                             const std::vector<Node>& leaving) {
+  const std::vector<std::string> renewed = renewed_groups(plans);
+  std::vector<Node> nodes;
+  if (renewed.empty()) return nodes;
+  for (const Group& group : TRY(directory.groups())) {
+    if (std::ranges::count(renewed, group.name) == 0) continue;
+    for (const Node& node : group.nodes) {
+      if (node.lifecycle.starts_with("Terminat") || std::ranges::count(leaving, node.id, &Node::id) > 0) continue;
+      nodes.push_back(node);
+      if (std::ranges::count(losses.exposed, node.id) == 0) losses.exposed.push_back(node.id);
+    }
+  }
+  return nodes;
+}
+
+// A role whose group stays has lost its state. Its disks are in use.
+Status<> add_disk_remains(Directory& directory, const Effects& effects, Losses& losses) {
+  std::set<std::string> roles = effects.destroyed_roles;
+  if (roles.empty()) return {};
+  const std::set<std::string> removed = removed_groups(effects.plans);
+  for (const Group& group : TRY(directory.groups())) {
+    if (!removed.contains(group.name)) roles.erase(group.role);
+  }
+  if (!roles.empty()) losses.disks = TRY(find_disk_remains(directory.cluster(), roles));
+  losses.given_up.insert(losses.disks.places.begin(), losses.disks.places.end());
+  return {};
+}
+
+// Takes those out of the lost volumes that are on kept disks of nodes that get a successor.
+Status<> take_kept(const Cluster& cluster, const std::set<std::string>& leaving, Losses& losses) {
+  if (std::ranges::all_of(losses.volumes, [&](const auto& each) { return leaving.contains(each.first); })) return {};
+  const DiskBook book = TRY(read_disk_book(cluster));
+  for (auto& [instance, names] : losses.volumes) {
+    if (leaving.contains(instance)) continue;
+    const std::set<std::string> at_risk = book.at_risk(instance, names);
+    for (const std::string& name : std::exchange(names, at_risk)) {
+      if (!at_risk.contains(name)) losses.kept[instance].insert(name);
+    }
+  }
+  std::erase_if(losses.volumes, [](const auto& each) { return each.second.empty(); });
+  return {};
+}
+
 }  // namespace
 
 Result<Losses> find_losses(Directory& directory, const Effects& effects) {
   Losses losses{.objects = data_losses(effects.plans), .vanished = vanished_holders(effects.plans)};
-  std::vector<Node> nodes = effects.terminated;
+  TRY(add_disk_remains(directory, effects, losses));
+  std::vector<Node> nodes;
   TRY(add_shrinking_groups(directory, effects, losses, nodes));
+  std::set<std::string> leaving;  // without a successor
+  for (const Node& node : nodes) leaving.insert(node.id);
+  const std::vector<Node> renewed = TRY(add_renewed_groups(directory, effects.plans, losses, nodes));
+  nodes.insert(nodes.end(), effects.terminated.begin(), effects.terminated.end());
   std::erase_if(nodes, [](const Node& node) { return node.role == "etcd"; });  // they run no tasks
-  if (nodes.empty()) return losses;
-  losses.volumes = TRY(volumes_on(directory.cluster(), nodes));
+  if (nodes.empty() && renewed.empty()) return losses;
+  const Cluster& cluster = directory.cluster();
+  losses.volumes = TRY(volumes_on(cluster, nodes));
   // Nothing is moved off the nodes of a group that AWS chooses from, or that is destroyed.
-  if (losses.volumes.empty() || !effects.moves_volumes || losses.has_shrinking_group) return losses;
-  const std::optional<AppsReport> report =
-      TRY(read_for_guard(directory.cluster(), kAppsReport, "which volumes can move"));
-  losses.moved = take_movable(losses.volumes, report);
-  losses.stuck = failed_moves(losses.moved, report);
+  if (!losses.volumes.empty() && effects.moves_volumes && !losses.has_shrinking_group) {
+    const std::optional<AppsReport> report = TRY(read_for_guard(cluster, kAppsReport, "which volumes can move"));
+    losses.moved = take_movable(losses.volumes, report);
+    losses.stuck = failed_moves(losses.moved, report);
+  }
+  for (const auto& [instance, names] : TRY(volumes_on(cluster, renewed))) {
+    losses.volumes[instance] = names;
+    losses.moved.erase(instance);
+    losses.stuck.erase(instance);
+    losses.has_renewed_group = true;
+  }
+  TRY(take_kept(cluster, leaving, losses));
+  for (const std::string& instance : losses.exposed) {
+    if (leaving.contains(instance) && losses.volumes.contains(instance)) losses.given_up.insert(instance);
+  }
   return losses;
+}
+
+std::string kept_list(const Losses& losses) {
+  return fmt::format(
+      "{}These volumes stay on their disks, which go to the new nodes. Their services are down until then.\n{}",
+      losses.has_renewed_group ? kRenewalText + std::string(" ") : "", volume_lines(losses.kept));
 }
 
 std::string move_list(const Losses& losses) {
@@ -119,15 +190,18 @@ std::string move_list(const Losses& losses) {
 std::string loss_list(const Losses& losses) {
   std::string text;
   for (const DataLoss& loss : losses.objects) text += loss_line(loss, loss.is_replaced ? "replaced" : "deleted");
-  if (losses.volumes.empty()) return text;
+  if (losses.volumes.empty()) return text + remains_lines(losses.disks);
+  if (losses.has_renewed_group) text += fmt::format("  {}\n", kRenewalText);
   if (losses.has_shrinking_group) text += "  AWS chooses which nodes to terminate when a group shrinks.\n";
-  return text + "  These volumes are deleted with their nodes:\n" + volume_lines(losses.volumes);
+  return text + "  These volumes are deleted with their nodes:\n" + volume_lines(losses.volumes) +
+         remains_lines(losses.disks);
 }
 
 Diagnostics loss_warnings(const Losses& losses, bool destroys) {
   Diagnostics diagnostics;
   if (!losses.vanished.empty()) diagnostics.warning("Data is gone", vanished_text(losses.vanished));
   if (!losses.moved.empty()) diagnostics.warning("This plan moves volumes", move_list(losses));
+  if (!losses.kept.empty()) diagnostics.warning("This plan replaces nodes that have volumes", kept_list(losses));
   if (!losses.deletes_data()) return diagnostics;
   const std::string advice = destroys ? "" : keeping_advice(losses.objects);
   diagnostics.warning("This plan deletes data",
@@ -160,9 +234,17 @@ Status<> require_consent_to_plans(Directory& directory, Losses losses, Consent c
 Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances) {
   Result<NodeVolumes> volumes = co_await read_latest_volumes(store);
   if (!volumes.ok()) co_return Failure{volumes.error()};
+  DiskBook book;
+  if (!approved.kept.empty()) {
+    const Result<Stored<DiskBook>> stored = co_await kDiskBook.read(store);
+    if (!stored.ok()) co_return Failure{action_failed("Reading which disks are kept", stored.error())};
+    book = stored->value.value_or(DiskBook());
+  }
   NodeVolumes unlisted;
   for (const std::string& instance : instances) {
+    const std::set<std::string> at_risk = book.at_risk(instance, (*volumes)[instance]);
     for (const std::string& name : (*volumes)[instance]) {
+      if (lists(approved.kept, instance, name) && !at_risk.contains(name)) continue;
       const bool is_successor = approved.restarted.contains(name) && !lists(approved.moved, instance, name);
       if (!is_successor && !lists(approved.volumes, instance, name)) unlisted[instance].insert(name);
     }

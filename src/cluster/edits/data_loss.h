@@ -4,6 +4,7 @@
 #include "cluster/cluster_directory.h"
 #include "cluster/consent.h"
 #include "cluster/edits/data_holders.h"
+#include "cluster/edits/disk_removal.h"
 #include "records/repairs.h"
 
 namespace terrace::cluster {
@@ -13,6 +14,7 @@ struct Effects {
   std::vector<Node> terminated = {};  // by the operation itself, as in a roll
   // The operation first takes the volumes off those nodes, and chooses the nodes of a smaller group.
   bool moves_volumes = false;
+  std::set<std::string> destroyed_roles = {};  // whose disks it deletes, also if their groups are gone already
 };
 
 // A group that keeps the nodes with the most volumes.
@@ -33,18 +35,23 @@ struct Losses {
   std::vector<std::string> exposed = {};  // the instances that applying the plans may terminate
   // Those of `volumes` whose nodes a roll has terminated. They may start empty on its next node, as its question says.
   std::set<std::string> restarted = {};
+  NodeVolumes kept = {};                // on disks that outlive their nodes, and go to those that replace them
+  bool has_renewed_group = false;       // AWS chooses which of its nodes to replace
+  std::set<std::string> given_up = {};  // the instances whose disks no node will take after the plans
+  DiskRemains disks = {};
 
-  bool deletes_data() const { return !objects.empty() || !volumes.empty(); }
+  bool deletes_data() const { return !objects.empty() || !volumes.empty() || !disks.empty(); }
   bool empty() const { return !deletes_data() && vanished.empty(); }
 };
 
-// Fails if it cannot tell. Sends no request unless nodes are terminated.
+// Fails if it cannot tell. Sends no request unless nodes are terminated, or roles destroyed.
 Result<Losses> find_losses(Directory& directory, const Effects& effects);
 
 // Returns the indented lines that name what is deleted.
 std::string loss_list(const Losses& losses);
 // Returns a sentence, and indented lines that name the volumes.
 std::string move_list(const Losses& losses);
+std::string kept_list(const Losses& losses);
 
 // Returns the warnings that end a plan.
 Diagnostics loss_warnings(const Losses& losses, bool destroys);
@@ -54,8 +61,8 @@ Status<> require_consent(const Values& values, const Losses& losses, Consent con
 // The same for the losses of plans.
 Status<> require_consent_to_plans(Directory& directory, Losses losses, Consent consent);
 
-// Fails if one of the instances has a volume that the operator has not given up. Call it just before they are
-// terminated.
+// Fails if one of the instances has a volume that the operator has not given up, unless it was listed as kept and still
+// is. Call it just before they are terminated.
 Task<Status<>> check_termination(DurableStore& store, const Losses& approved, std::vector<std::string> instances);
 Status<> check_termination(const Cluster& cluster, const Losses& approved, const std::vector<std::string>& instances);
 

@@ -26,8 +26,9 @@ constexpr double kAddressHour = 0.005;
 constexpr double kNatHour = 0.045;
 constexpr double kBalancerHour = 0.025;
 constexpr double kApplicationBalancerHour = 0.0225;
-constexpr double kDiskMonth = 0.08;     // a GiB of gp3
-constexpr double kObjectMonth = 0.023;  // a GiB in S3
+constexpr double kDiskMonth = 0.08;      // a GiB of gp3
+constexpr double kObjectMonth = 0.023;   // a GiB in S3
+constexpr double kSnapshotMonth = 0.05;  // a GiB; this one is from third parties
 constexpr double kRegionTransfer = 0.02;
 constexpr double kZoneMonth = 0.5;    // a zone of Route 53
 constexpr double kSecretMonth = 0.4;  // a password of RDS
@@ -223,6 +224,8 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
   std::vector<std::string> attached = values.texts("admiral_load_balancers");
   if (values.number("admiral_size", "desired", 1) == 0) attached.clear();
   costs.has_backups = wants_backups(values) && std::ranges::count(names, kBackupsStack) > 0;
+  costs.has_snapshots = !values.text("container_network").empty() && values.number("disk_snapshot_minutes", 15) > 0 &&
+                        std::ranges::count(names, "worker") + std::ranges::count(names, "admiral") > 0;
   for (const std::string& name : names) {
     const double dollars = calculator.cost_of(name);
     if (dollars <= 0) continue;
@@ -251,9 +254,20 @@ std::string costs_text(const Costs& costs) {
     text += fmt::format(
         "\nBackups cost ${} a month for each GiB that they store, and ${} for each GiB sent to another region.",
         kObjectMonth, kRegionTransfer);
+  if (costs.has_snapshots)
+    text += fmt::format("\nSnapshots of a disk with volumes cost about ${} a month for each GiB written to it.",
+                        kSnapshotMonth);
   if (costs.has_unlimited_credits)
     text += "\nA busy burstable node costs up to $37 more per vCPU, unless cpu_credits is \"standard\".";
   return text;
+}
+
+std::string disk_price_text(uint64_t gib) {
+  return dollars_text(static_cast<double>(gib) * kDiskMonth);
+}
+
+std::string snapshot_price_text(uint64_t gib) {
+  return dollars_text(static_cast<double>(gib) * kSnapshotMonth);
 }
 
 std::string cost_change_text(const Values& values, const Plans& plans) {

@@ -22,6 +22,7 @@ struct Costs {
   std::vector<std::string> no_prices;       // instance types without a price; their disks still count
   std::vector<StackCost> unused_balancers;  // those of `stacks` whose load balancer has no nodes
   bool has_backups = false;
+  bool has_snapshots = false;          // of kept disks
   bool has_unlimited_credits = false;  // a node is burstable, and billed for its extra CPU time
 
   double total() const;
@@ -36,6 +37,10 @@ Costs monthly_costs(const Values& values, const std::vector<std::string>& names,
 // Returns "These stacks cost about $36 a month (prices of June 2026 in US East, without traffic).", a line for each
 // unused load balancer, and one for unlimited CPU credits. Returns an empty string if the total is zero.
 std::string costs_text(const Costs& costs);
+
+// Return the monthly price of a data disk, and of a snapshot with that much data: "$8.00".
+std::string disk_price_text(uint64_t gib);
+std::string snapshot_price_text(uint64_t gib);
 
 // Returns "This plan adds about $53 a month.", from the prices of the objects before and after the plans. Running nodes
 // count as if they were replaced.

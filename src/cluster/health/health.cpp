@@ -11,6 +11,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/health/health_applications.h"
+#include "cluster/health/health_disks.h"
 #include "cluster/health/health_https.h"
 #include "cluster/health/health_nodes.h"
 #include "cluster/health/health_restore.h"
@@ -107,6 +108,8 @@ class Judge {
       if (etcd_works_ && facts_.has(Part::kMachines) && facts_.has(Part::kSwarm)) judge_swarm();
       for (Problem& each : https_problems(facts_)) add(std::move(each));
     }
+    std::erase_if(verdict_.problems, [&](const Problem& each) { return is_part_of_handover(facts_, each); });
+    for (Problem& each : disk_problems(facts_)) add(std::move(each));
     for (Problem& each : upkeep_problems(facts_, etcd_works_)) add(std::move(each));
     std::stable_sort(verdict_.problems.begin(), verdict_.problems.end(), [](const Problem& a, const Problem& b) {
       return std::pair(a.level, a.area) < std::pair(b.level, b.area);
@@ -136,6 +139,8 @@ class Judge {
         {Part::kAlarms, {HealthArea::kUpkeep, "The subscriptions of the alarms"}},
         {Part::kHttps, {HealthArea::kApplications, "The targets of the load balancer"}},
         {Part::kCertificates, {HealthArea::kUpkeep, "The stored certificates"}},
+        {Part::kDisks, {HealthArea::kApplications, "The record of the kept disks"}},
+        {Part::kEbs, {HealthArea::kUpkeep, "The cluster's disks and snapshots in EC2"}},
         {Part::kRecords, {HealthArea::kUpkeep, "An object in the bucket"}}};
     const auto& [area, name] = kParts.at(each.part);
     add({Level::kUnknown, area, "unreadable", fmt::format("{} cannot be read", name), each.why,

@@ -77,6 +77,24 @@ class FactReader {
     if (facts.has(Part::kRepairs)) facts.repairs = repairs.value.value_or(RepairRecord());
   }
 
+  // The book is read last: it has a disk before EC2 shows a snapshot of it.
+  Task<void> read_disks(const Values& values) {
+    facts.region = values.region;
+    facts.profile = values.profile;
+    Result<std::vector<TaggedVolume>, aws::ApiError> volumes = co_await read_tagged_volumes(backend_, cluster_);
+    if (succeeded(Part::kEbs, volumes)) {
+      facts.ebs_volumes = std::move(*volumes);
+      Result<std::vector<TaggedSnapshot>, aws::ApiError> snapshots = co_await read_tagged_snapshots(backend_, cluster_);
+      if (succeeded(Part::kEbs, snapshots)) facts.ebs_snapshots = std::move(*snapshots);
+    }
+    const Stored<DiskBook> book = co_await read(Part::kDisks, kDiskBook);
+    if (book.value) {
+      const Stored<DiskSettings> settings = co_await read(Part::kDisks, kDiskSettings);
+      facts.disk_settings = settings.value.value_or(DiskSettings());
+    }
+    if (facts.has(Part::kDisks)) facts.disks = book.value.value_or(DiskBook());
+  }
+
   Task<void> check_records() {
     const RecordChecks checks = co_await cluster::check_records(backend_.loop(), bucket_, facts);
     for (const Error& error : checks.errors) add_unreadable(Part::kRecords, error);
@@ -216,6 +234,8 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
   }
   if (!reader.facts.groups.empty()) co_await reader.read_conditions();
   if (!reader.facts.groups.empty()) co_await reader.read_recovery();
+  if (depth == HealthDepth::kAll && reader.facts.wants_containers && reader.facts.has(Part::kGroups))
+    co_await reader.read_disks(values);
   // Read the reports last, so that slow requests do not make them look old.
   co_await reader.read_reports();
   reader.facts.now_s = aws_time_s(backend);

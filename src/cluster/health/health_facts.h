@@ -14,6 +14,7 @@
 #include "cluster/health/additions.h"
 #include "cluster/health/stack_status.h"
 #include "cluster/images.h"
+#include "cluster/kept_disks.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/values.h"
 #include "records/catalog.h"
@@ -50,6 +51,8 @@ struct Unreadable {
     kAlarms,
     kHttps,
     kCertificates,
+    kDisks,
+    kEbs,
     kRecords  // those of the bucket that no other part has
   };
   Part part = Part::kGroups;
@@ -97,6 +100,13 @@ struct HealthFacts {
   bool wants_containers = false;
   std::optional<AppsReport> swarm;
   int64_t swarm_stored_s = 0;
+
+  std::optional<DiskBook> disks;  // nullopt unless it was read, with its settings
+  DiskSettings disk_settings;
+  std::vector<TaggedVolume> ebs_volumes;
+  std::vector<TaggedSnapshot> ebs_snapshots;
+  std::string region;  // these two are for the commands that delete those
+  std::string profile;
 
   // These come from the cluster directory. read_health_facts() leaves them empty.
   std::vector<CertificateReport> certificates;

@@ -65,6 +65,7 @@ class RecordCheck {
          {kEtcdReport.key, kMachines.key, kAppsReport.key, kRepairs.key, kMemberProblems.key, kAppRecords.key}) {
       if (kind.key == read) return false;
     }
+    if (kind.key == kDiskBook.key && facts_.wants_containers) return false;
     if (kind.key == kAppVersion.key) return versions_.contains(key);
     if (kind.life != RecordKind::kPerNode) return kind.life == RecordKind::kLasting;
     const std::string instance = kind.names_in(key)->front();

@@ -135,7 +135,8 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
                            backup_lines(losses.volumes, report, whole_seconds(cluster.aws_time())));
   }
   if (!losses.moved.empty()) directory.reporter.say(move_list(losses));
-  const std::string loss = "Its disks are deleted.";
+  if (!losses.kept.empty()) directory.reporter.say(kept_list(losses));
+  const std::string loss = losses.kept.empty() ? "Its disks are deleted." : "Only its data disk is kept.";
   if (!consent.auto_approve) {
     TRY(lock.confirm({"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id),
                       loss, losses.empty() ? "" : directory.values().name}));

@@ -130,6 +130,7 @@ Status<> shrink_groups(const Cluster& cluster, Reporter& reporter, ClusterLock* 
       TRY(cluster.call("Changing the size of " + each.group.name, "autoscaling", "UpdateAutoScalingGroup", params));
     for (const std::string& instance : each.leaving) {
       TRY(check_termination(cluster, losses, {instance}));
+      if (losses.volumes.contains(instance)) TRY(give_up_disks(cluster, reporter, {instance}));
       TRY(terminate_node(cluster, instance, true));
       reporter.event({{"type", "terminate"}, {"instance", instance}}, "terminating " + instance);
     }

@@ -45,6 +45,12 @@ Diagnostics Gate::collect(Guard::Moment moment) {
 
 Status<> Gate::preview(std::vector<std::string> stacks, const Show& show) {
   change_.stacks = std::move(stacks);
+  // The later list lacks the stacks that are destroyed already. Their disks may be left.
+  if (change_.destroys() && !change_.intent.is_in_folder && !change_.intent.is_targeted) {
+    for (const char* role : {"worker", "admiral"}) {
+      if (std::ranges::count(change_.stacks, role) > 0) change_.destroyed_roles.insert(role);
+    }
+  }
   return walk(Guard::Moment::kStart, show);
 }
 

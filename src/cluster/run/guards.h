@@ -22,6 +22,7 @@ struct Intent {
   Consent consent = {};
   bool is_in_folder = false;    // of one stack, where an apply has no order across stacks, and lifts no protection
   bool is_saved = false;        // the run may do what a saved plan shows, and no less
+  bool is_targeted = false;     // by -target or -exclude
   bool force = false;           // `down -force`
   std::string listed_app = {};  // if set, the run may list this application, and do nothing else
   bool takes_lock = true;       // the cluster's
@@ -34,10 +35,11 @@ struct StacksChange {
   std::vector<std::string> names = {};   // as on the command line
   std::vector<std::string> stacks = {};  // of the run, including those whose plan failed
   Plans plans = {};
-  std::vector<Node> rolled = {};  // the nodes that the command replaces after the apply
+  std::vector<Node> rolled = {};               // the nodes that the command replaces after the apply
+  std::set<std::string> destroyed_roles = {};  // as in Effects
 
   bool destroys() const { return intent.mode == plan::Mode::kDestroy; }
-  Effects effects() const { return {plans, rolled, !destroys() && !intent.is_in_folder}; }
+  Effects effects() const { return {plans, rolled, !destroys() && !intent.is_in_folder, destroyed_roles}; }
 };
 
 // What the guards have found, for the question and for the apply.

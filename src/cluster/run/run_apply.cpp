@@ -168,7 +168,7 @@ Task<bool> StacksRun::apply_stack(std::string name, StackRun& run) {
     if (!as_shown) co_return false;
   }
   const Losses& losses = passed_->findings().losses;
-  if (!losses.exposed.empty() && !shrinking_groups({{name, plan_of(name)}}).empty()) {
+  if (!losses.exposed.empty() && terminates_nodes({{name, plan_of(name)}})) {
     const Status<> checked = co_await check_termination(*directory_.cluster().bucket, losses, losses.exposed);
     if (!checked.ok()) {
       run.outcome = "not started. ";

@@ -42,7 +42,8 @@ std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& b
   const bool has_containers = is_set("container_network");
   const bool is_shared = !stacks::written_place(files).bucket.empty();
   const std::pair<bool, const char*> duties[] = {
-      {is_before_0_3, "Attach the policies of \"terrace permissions\" again."},
+      {!mentions(before, "stacks/etcd/", "disk_snapshot_minutes"),
+       "Attach the policies of \"terrace permissions\" again."},
       {is_before_0_3,
        "An empty argument or option is now an error, and more commands exit with 2 if their request is not confirmed. "
        "Check your scripts."},

@@ -42,6 +42,8 @@ std::vector<Listing> listings_of(const std::string& cluster, const std::string& 
       {"VPC", "ec2", "DescribeVpcs", tagged, "Vpcs", "VpcId", ""},
       {"Auto Scaling group", "autoscaling", "DescribeAutoScalingGroups", tagged, "AutoScalingGroups",
        "AutoScalingGroupName", own},
+      {"disk", "ec2", "DescribeVolumes", tagged, "Volumes", "VolumeId", ""},
+      {"snapshot", "ec2", "DescribeSnapshots", tagged, "Snapshots", "SnapshotId", ""},
       {"bucket", "s3", "ListBuckets", all, "Buckets", "Name", account + "-" + own},
       {"IAM role", "iam", "ListRoles", all, "Roles", "RoleName", own},
       {"hosted zone", "route53", "ListHostedZones", all, "HostedZones", "Name", cluster + "."},

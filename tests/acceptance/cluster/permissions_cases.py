@@ -295,6 +295,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     reads("apps volumes list"),
     Case("apps volumes delete -auto-approve shop_data", codes=(1,), prints="There is no volume"),
     Case("apps volumes move shop_data i-0", codes=(1,), prints="There is no volume"),
+    Case("apps volumes recover -auto-approve i-0", codes=(1,), prints="has no kept disk"),
     Case("apps volumes create shop shop_data", codes=(1,), prints="shop_data"),
     Case("apps backups shop", prints="has no backups"),
     Case("apps restore -auto-approve shop", codes=(1,), prints="has no backup"),

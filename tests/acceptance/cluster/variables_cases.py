@@ -65,6 +65,7 @@ CASES = {
     "container_network": [Edit("null", loses=SWARM_PORTS), Edit('"10.200.0.0/14"', refused="10.240.0.0/13")],
     "cpu_credits": values('"standard"', '"unlimited"'),
     "deployment_user": values("true"),
+    "disk_snapshot_minutes": values("5", "0"),
     "dns_parent_zone": [Edit(f'"{ZONE}"', given=(IN_ZONE,))],
     "dns_zone": [Edit(f'"{ZONE}"', given=(IN_ZONE, HTTPS)), Edit('"external"')],
     "domain": values('"example.org"', "null"),

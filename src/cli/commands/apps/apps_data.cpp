@@ -11,9 +11,11 @@
 #include "cli/run/cluster/passphrase.h"
 #include "cli/views/table.h"
 #include "cluster/apps/data/backups.h"
+#include "cluster/apps/data/disk_recovery.h"
 #include "cluster/apps/data/restore.h"
 #include "cluster/apps/data/volumes.h"
 #include "cluster/apps/request_wait.h"
+#include "cluster/kept_disks.h"
 
 namespace terrace::cli {
 
@@ -102,19 +104,45 @@ std::string volume_note(const AppsReport& report, const VolumeReport& volume) {
   return volume.number > 1 ? fmt::format("{}; copy {}", note, volume.number) : note;
 }
 
+// Returns null if the copy's files are on no kept disk.
+const KeptDisk* disk_of_copy(const DiskBook& book, const VolumeReport& volume) {
+  const KeptDisk* disk = book.disk_of(records::Place(volume.instance));
+  return disk != nullptr && cluster::is_on_disk(*disk, volume.name) ? disk : nullptr;
+}
+
 Status<> print_volumes(Context& context, const Apps& apps, bool json) {
   const AppsReport report = TRY(cluster::data_report(apps, false));
+  const Result<DiskBook> read = cluster::read_disk_book(apps.cluster);
+  const DiskBook book = read.ok() ? *read : DiskBook();
   nlohmann::json document{
       {"volumes", nlohmann::json::array()}, {"leftovers", nlohmann::json::array()}, {"jobs", nlohmann::json::array()}};
-  std::vector<std::vector<std::string>> rows = {{"VOLUME", "APPLICATION", "NODE", "SIZE", "LAST BACKUP", "STATE"}};
+  std::vector<std::vector<std::string>> rows = {
+      {"VOLUME", "APPLICATION", "NODE", "SIZE", "LAST BACKUP", "STATE", "DISK"}};
   std::vector<VolumeReport> copies = cluster::all_volumes(report);
   std::ranges::copy(report.data.value().leftovers, std::back_inserter(copies));
   for (const VolumeReport& each : copies) {
     const bool is_leftover = each.state == CopyState::kFilling || each.state == CopyState::kObsolete;
-    document[is_leftover ? "leftovers" : "volumes"].push_back(json_of(each));
+    nlohmann::json entry = json_of(each);
+    std::string where = read.ok() ? "not kept" : "unknown";
+    if (!read.ok()) entry["disk"] = {{"state", where}};
+    if (const KeptDisk* disk = disk_of_copy(book, each)) {
+      entry["disk"] = {{"volume", disk->volume},
+                       {"state", to_string(disk->state)},
+                       {"zone", disk->zone},
+                       {"successor", disk->move.successor},
+                       {"snapshot", disk->snapshot.id},
+                       {"snapshot_time", disk->snapshot.time}};
+      where = disk->volume.empty() ? disk->snapshot.id : disk->volume;
+      if (disk->state != DiskState::kKept) {
+        where += ", " + cluster::disk_state_text(*disk);
+      } else if (!disk->is_protected) {
+        where += ", not kept yet";
+      }
+    }
+    document[is_leftover ? "leftovers" : "volumes"].push_back(std::move(entry));
     rows.push_back({each.name, each.app.empty() ? "-" : each.app, each.instance,
                     each.bytes ? cluster::size_text(*each.bytes) : "-", ago(context, each.backed_up),
-                    volume_note(report, each)});
+                    volume_note(report, each), where});
   }
   std::string text =
       rows.size() == 1 ? "No application has a local volume.\n" : table_text(rows, context.terminal.color());
@@ -128,14 +156,16 @@ Status<> print_volumes(Context& context, const Apps& apps, bool json) {
   }
   if (rows.size() > 1) text += "\n" + table_text(rows, context.terminal.color());
   context.print(json ? json_text(document, 2) + "\n" : text);
+  if (!read.ok()) apps.reporter.caution("The volumes' disks are unknown. " + sentences_of(read.error()));
   return {};
 }
 
 int list_volumes_command(Context& context, const Arguments& arguments) {
-  Flags flags("apps volumes [list] [options]",
-              "Lists each copy of a local volume or writable bind mount with its node, size and last backup, also for "
-              "removed applications. Then lists the backups, restores and moves of the last two hours, and the day's "
-              "restores.");
+  Flags flags(
+      "apps volumes [list] [options]",
+      "Lists each copy of a local volume or writable bind mount with its node, size, last backup and disk, "
+      "also for removed applications. Then lists the backups, restores and moves of the last two hours, and the day's "
+      "restores.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -208,10 +238,48 @@ int move_volume_command(Context& context, const Arguments& arguments) {
   });
 }
 
+int recover_volumes_command(Context& context, const Arguments& arguments) {
+  cluster::RecoveryOptions options;
+  Flags flags("apps volumes recover [options] INSTANCE",
+              "Gives up the data disk of an instance, and continues from its last snapshot on another node. All later "
+              "writes are lost, and the instance is terminated. It is for a lost zone or disk: after the loss of a "
+              "node, the disk comes back by itself. After an interruption, run the same command again.");
+  AppsCommand command(context, flags);
+  flags.boolean("skip-snapshot", &options.skips_snapshot, "Give up the volumes. Their tasks then wait for a restore.");
+  options.consent.add_auto_approve(flags, "Don't ask for confirmation. Needs -allow-data-loss.");
+  options.consent.add_allow_data_loss(flags, "Let -auto-approve give up the disk.");
+  command.add_wait_flags(std::chrono::hours(1));
+  if (auto code = command.parse(arguments)) return *code;
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    options.instance = TRY(one_node(command.rest));
+    const DiskRequest request = TRY(cluster::request_recovery(apps, options));
+    if (!command.detach) {
+      const Signals signals(context);
+      if (const Status<> ended = cluster::await_recovery(apps, request, command.timeout); !ended.ok())
+        return command.end_wait(ended.error());
+    }
+    if (command.json)
+      context.print_json({{"id", request.id}, {"snapshot", request.snapshot}, {"ended", !command.detach}});
+    if (command.detach) {
+      apps.reporter.say("Requested. To see the progress, run \"terrace status\".");
+    } else if (request.snapshot.empty()) {
+      apps.reporter.say(fmt::format(
+          "The volumes of {} are given up. To see how their applications can start, run \"terrace status\".",
+          request.instance));
+    } else {
+      apps.reporter.say(fmt::format(
+          "The volumes of {} are on another node. To see whether their services run, run \"terrace status\".",
+          request.instance));
+    }
+    return 0;
+  });
+}
+
 constexpr Command kVolumeCommands[] = {
     {"list", "List the volumes (the default)", list_volumes_command},
     {"create", "Start with an empty volume in place of earlier data", create_volume_command},
     {"move", "Move a volume to another node", move_volume_command},
+    {"recover", "Give up a disk, and continue from its snapshot", recover_volumes_command},
     {"delete", "Delete the files of a volume", delete_volume_command},
 };
 

@@ -56,10 +56,30 @@ class Down {
     if (keeps_backups_) shown.leave_out(cluster::kBackupsStack);
     shown.plan("OperationTypeApply");
     int code = shown.show_plans(listing);
+    const bool has_changes = shown.has_changes();
     if (code == 0 && shown.has_work(listing))
       code = shown.pass_gate([&] { return destroy(shown, names); }, [&] { return ask(shown); });
+    if (code == 0 && !has_changes && !shown.check(delete_left_disks(shown))) code = 1;
     shown.close();
     return code;
+  }
+
+  // An interrupted run, or a destroy in a stack's folder, leaves disks after the stacks are gone.
+  Status<> delete_left_disks(ClusterRun& shown) {
+    const cluster::Losses losses =
+        TRY(cluster::find_losses(access_, {.plans = {}, .destroyed_roles = shown.gate().change().destroyed_roles}));
+    if (losses.disks.roles.empty()) return {};
+    cluster::ClusterLock lock(access_.cluster(), access_.reporter);
+    if (losses.deletes_data()) {
+      TRY(cluster::require_consent(access_.values(), losses, flags_.consent, "plan"));
+      access_.reporter.caution("The stacks are gone, but not their data.\n" + cluster::loss_list(losses));
+      if (flags_.lock && shown.gate().lock() == nullptr) TRY(lock.acquire(running_command(), flags_.lock_timeout));
+      TRY(flags_.consent.ask(lock, {"Destroy", "Do you really want to delete these disks and snapshots?",
+                                    "There is no undo.", access_.values().name}));
+      context_.has_changed = true;
+      TRY(cluster::give_up_disks(access_.cluster(), access_.reporter, losses.given_up));
+    }
+    return cluster::delete_disk_remains(access_.cluster(), access_.reporter, losses.disks);
   }
 
   // Lists the protected objects and asks for approval.
@@ -83,6 +103,8 @@ class Down {
 
   Status<> destroy(ClusterRun& shown, const Arguments& names) {
     cluster::Gate& gate = shown.gate();
+    const cluster::DiskRemains& disks = gate.findings().losses.disks;
+    if (!disks.empty()) TRY(cluster::mark_disk_remains(access_.cluster(), disks));
     std::vector<cluster::Protection> lifted = gate.findings().protections;
     std::ranges::copy(gate.findings().shared, std::back_inserter(lifted));
     if (!gate.findings().copies.empty()) TRY(cluster::remove_stored_copies(access_, gate.findings().copies));
@@ -188,7 +210,8 @@ int down_command(Context& context, const Arguments& arguments) {
   RunFlags run;
   Flags flags("down [options] [STACK...|all]",
               "Destroys stacks and the stacks that depend on them. Lists everything that will be destroyed and asks "
-              "for confirmation. A bucket with backups stays, unless you name the stack backups.");
+              "for confirmation. Kept data disks and their snapshots go with their role. "
+              "A bucket with backups stays, unless you name the stack backups.");
   run.add_to(flags, false, true);
   flags.boolean("force", &run.force,
                 "Also destroy protected databases, buckets that are not empty, and applications' images and logs.");

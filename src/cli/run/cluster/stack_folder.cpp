@@ -163,6 +163,8 @@ bool FolderGate::pass(const plan::Plan& plan, const RunFlags& flags, const std::
 
 Status<> FolderGate::apply_and_record(const plan::Plan& plan, const std::function<bool()>& apply) {
   cluster::ClusterLock* lock = gate_->lock();
+  const std::set<std::string>& given_up = gate_->findings().losses.given_up;
+  if (!given_up.empty()) TRY(cluster::give_up_disks(access_->cluster(), access_->reporter, given_up));
   // The lock would keep its own bucket from being deleted.
   if (lock != nullptr && cluster::destroys_bucket({{stack_, &plan}}, access_->bucket("cloudinit"))) lock->release();
   const bool has_succeeded = apply();

@@ -185,6 +185,7 @@ Status<> ClusterRun::apply(Signals& signals, cluster::Gate& passed) {
   TRY(grow_databases(lock, flags_.consent));
   if (!losses.smaller.empty())
     TRY(cluster::shrink_groups(access_.cluster(), access_.reporter, lock, losses, flags_.consent.allow_data_loss));
+  if (!losses.given_up.empty()) TRY(cluster::give_up_disks(access_.cluster(), access_.reporter, losses.given_up));
   signals.is_changing = true;
   if (is_guided()) dns_timeout_ = flags_.dns_timeout;
   progress_ = std::make_unique<Progress>(context_);
@@ -198,7 +199,11 @@ Status<> ClusterRun::apply(Signals& signals, cluster::Gate& passed) {
   progress_.reset();
   context_.has_changed = context_.has_changed || has_changes();
   if (lock != nullptr && has_changes()) record_in(*lock);
+  Status<> has_no_disks;
+  if (!losses.disks.roles.empty() && !totals().has_failed)
+    has_no_disks = cluster::delete_disk_remains(access_.cluster(), access_.reporter, losses.disks);
   if (lock != nullptr) lock->release();  // its warning comes before the last lines
+  TRY(has_no_disks);
   return cluster::shown_unless(summarize() == 0);
 }
 
