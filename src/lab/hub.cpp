@@ -62,12 +62,11 @@ std::unique_ptr<Machine> make_machine(const Placement& place, const NodeOptions&
   return std::make_unique<Node>(place, options);
 }
 
-// Whether it has nothing left to do before its end: a node of etcd has completed its lifecycle hook, and the containers
-// of others run elsewhere.
+// Whether it has nothing left to do before its end: its lifecycle hook is completed, or its containers run elsewhere.
 bool has_left(const ManagedNode& kept, bool completed_hook, Duration now) {
   Machine& node = *kept.machine;
   if (!node.health()) return !node.up() || !kept.responded_at || now - *kept.responded_at >= kAgentPatience;
-  if (node.instance().role == "etcd") return completed_hook;
+  if (completed_hook || node.instance().role == "etcd") return completed_hook;
   return !node.health()->contains("containers") || flag_at((*node.health())["containers"], "empty");
 }
 
