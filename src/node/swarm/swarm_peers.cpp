@@ -27,6 +27,19 @@ std::map<std::string, std::string> watched_managers(const SwarmView& view) {
   return watched;
 }
 
+// Returns the workers that no group lists, though Docker calls them ready. Their tasks would start elsewhere only after
+// three missed heartbeats.
+std::set<std::string> unlisted_workers(const SwarmView& view) {
+  std::set<std::string> unlisted;
+  if (!view.engine.leads()) return unlisted;
+  const SwarmIndex index(view);
+  for (const SwarmEntry& each : view.engine.entries) {
+    if (each.ready && !each.promoted && each.labels.contains("instance") && index.labeled(each) == nullptr)
+      unlisted.insert(each.labels.at("instance"));
+  }
+  return unlisted;
+}
+
 std::vector<SwarmPeer> listed_peers(const GroupListing& listing) {
   std::vector<SwarmPeer> peers;
   for (const auto& [role, group] : listing.groups) {
@@ -139,7 +152,9 @@ Task<void> SwarmPeers::find_gone(SwarmView* view) {
     const SwarmPeer* peer = view->find(instance);
     if (peer == nullptr || peer->contact == Contact::kNone) silent.insert(instance);
   }
-  if (!silent.empty()) view->terminated = co_await groups_.terminated(silent);
+  std::set<std::string> doubted = listing_ == nullptr ? std::set<std::string>() : unlisted_workers(*view);
+  doubted.insert(silent.begin(), silent.end());
+  if (!doubted.empty()) view->terminated = co_await groups_.terminated(std::move(doubted));
   view->gone = view->terminated;
   const GroupView* group = listing_ == nullptr ? nullptr : listing_->find("etcd");
   if (group == nullptr) co_return;

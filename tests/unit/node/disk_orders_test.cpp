@@ -50,7 +50,11 @@ struct OrderedCluster final : SwarmEngine, SwarmRegistry, ClusterGroups {
     }
     co_return std::shared_ptr<const GroupListing>(listing);
   }
-  Task<std::set<std::string>> terminated(std::set<std::string>) override { co_return std::set<std::string>(); }
+  Task<std::set<std::string>> terminated(std::set<std::string> instances) override {
+    looked_up.insert(instances.begin(), instances.end());
+    std::erase_if(instances, [](const std::string& each) { return each != "i-6"; });
+    co_return instances;
+  }
 
   void store(SwarmState state) { bucket.set(kSwarmObject.key, to_text(SwarmObject{std::move(state)})); }
   Task<void> sleep() { co_await loop.sleep(std::chrono::seconds(5)); }
@@ -62,6 +66,7 @@ struct OrderedCluster final : SwarmEngine, SwarmRegistry, ClusterGroups {
   test::MemoryStore bucket{clock};
   Key key;
   DiskOrder obeyed;
+  std::set<std::string> looked_up;
   SwarmAgent leader{{loop, *this, *this, bucket, this, log, {}}, {}, "i-1", "10.0.0.1"};
   SwarmAgent worker{
       {loop, *this, *this, bucket, nullptr, log, {}, {}, [this](const DiskOrder& each) { obeyed = each; }},
@@ -94,6 +99,21 @@ TEST(DiskOrders, AnswersComeOnlyFromListedAddresses) {
   OrderedCluster cluster;
   EXPECT_EQ(cluster.loop.run(cluster.leader.ask({"i-2", "i-3", "i-4", "i-9"})),
             (DiskAnswers{{"i-2", {"vol-at-10.0.0.2"}}}));
+}
+
+TEST(DiskOrders, TasksDoNotWaitForTheHeartbeatsOfATerminatedWorker) {
+  OrderedCluster cluster;
+  SwarmView view;
+  view.me = view.engine.node = "i-1";
+  view.engine.manager = view.engine.has_leader = true;
+  view.engine.entries.push_back({"i-1", "10.0.0.1", {}, true, true, true, true, true, true});
+  for (const std::string number : {"2", "6", "7"})
+    view.engine.entries.push_back({number, "10.0.0." + number, {{"instance", "i-" + number}}, false, true});
+  SwarmPeers peers(cluster.loop, cluster, cluster, {});
+  cluster.loop.run(peers.list({}, false, &view));
+  cluster.loop.run(peers.complete(&view));
+  EXPECT_EQ(cluster.looked_up, (std::set<std::string>{"i-6", "i-7"}));
+  EXPECT_EQ(view.gone, std::set<std::string>{"i-6"});
 }
 
 }  // namespace disk_orders_test
