@@ -27,8 +27,8 @@ std::string keeping_advice(const std::vector<DataLoss>& losses) {
   const auto etcd = std::ranges::find_if(losses, &DataLoss::is_etcd_group);
   if (etcd != losses.end()) {
     text +=
-        "etcd's data is deleted with its nodes. New nodes do not form a new etcd: they wait for \"terrace etcd "
-        "restore\".\n";
+        "etcd's data is deleted with its nodes. New nodes do not form a new etcd: they restore the newest "
+        "snapshot, or wait for \"terrace etcd restore\".\n";
     if (etcd->is_requested)
       return text + "To keep the data, leave out -replace, and replace the nodes with \"terrace roll -all etcd\".\n";
   }

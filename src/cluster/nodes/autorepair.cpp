@@ -7,6 +7,7 @@
 #include "cluster/cluster_lock.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/etcd/etcd_data.h"
+#include "cluster/kept_disks.h"
 #include "cluster/may_change.h"
 #include "cluster/nodes/roll_effects.h"
 #include "cluster/nodes/volume_moves.h"
@@ -39,6 +40,23 @@ Result<RepairView> check_replaceable(Directory& directory, const std::string& id
   if (!votes) return view;
   return refuse(id + " is a healthy member of etcd",
                 "Nothing was changed. To replace members, run \"terrace roll -all etcd\".");
+}
+
+// Takes the volumes out of Losses::moved if their copy has failed before, and their disk brings them all.
+bool leave_on_disk(const DiskBook& book, const std::string& id, Losses& losses) {
+  if (losses.stuck.empty() || !book.at_risk(id, losses.moved[id]).empty()) return false;
+  losses.kept[id].merge(losses.moved[id]);
+  losses.moved.clear();
+  losses.stuck.clear();
+  return true;
+}
+
+std::string fate_of_disks(const DiskBook& book, const std::string& id, const Losses& losses) {
+  if (!losses.kept.empty()) return "Its data disk goes to another node. Its other disks are deleted.";
+  const KeptDisk* disk = book.disk_of(Place(id));
+  if (disk != nullptr && disk->has_copies() && disk->is_protected)
+    return "Its data disk is kept while a volume needs it. Its other disks are deleted.";
+  return "Its disks are deleted.";
 }
 
 }  // namespace
@@ -127,6 +145,9 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
            std::ranges::any_of(group.nodes, [&](const Node& node) { return node.id != id && node.in_service(); });
   });
   Losses losses = TRY(find_losses(directory, {{}, {*view.find(id)}, has_target}));
+  const bool runs_tasks = view.find(id)->role != "etcd";
+  const DiskBook book = runs_tasks ? TRY(read_disk_book(directory.cluster())) : DiskBook();
+  const bool moves_volumes = runs_tasks && !leave_on_disk(book, id, losses);
   TRY(require_consent(directory.values(), losses, consent, "replacement"));
   if (!losses.empty()) {
     const Cluster& cluster = directory.cluster();
@@ -136,15 +157,14 @@ Status<> replace_failed_node(Directory& directory, const std::string& id, Consen
   }
   if (!losses.moved.empty()) directory.reporter.say(move_list(losses));
   if (!losses.kept.empty()) directory.reporter.say(kept_list(losses));
-  const std::string loss = losses.kept.empty() ? "Its disks are deleted." : "Only its data disk is kept.";
+  const std::string loss = fate_of_disks(book, id, losses);
   if (!consent.auto_approve) {
     TRY(lock.confirm({"Replacement", fmt::format("Do you want to terminate the {} node {}?", view.find(id)->role, id),
                       loss, losses.empty() ? "" : directory.values().name}));
     TRY(may_change(directory));  // the question may have been open for long
     TRY(check_replaceable(directory, id));
   }
-  const bool runs_tasks = view.find(id)->role != "etcd";
-  if (runs_tasks)
+  if (moves_volumes)
     TRY(move_volumes_off(directory.cluster(), directory.reporter, &lock, losses, {id}, consent.allow_data_loss));
   TRY(directory.reporter.check_interrupt());
   if (runs_tasks) TRY(check_termination(directory.cluster(), losses, {id}));

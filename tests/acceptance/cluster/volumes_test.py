@@ -79,6 +79,20 @@ class Volumes(cluster.AppliedCase):
         self.assertIn("No backup of shop_data", said)
         self.assertNotIn(self.worker, self.workers())
 
+    def test_a_replacement_names_only_what_is_not_on_a_kept_disk(self) -> None:
+        disk = {"volume": "vol-0123456789abcdef0", "instance": self.worker, "state": "kept", "protected": True}
+        self.put("apps/disks.json", version=1, disks=[disk])
+        self.put("apps/status.json", time="", volumes={self.worker: ["shop_data", "/srv"]})
+        replace = "autorepair", "replace", "-auto-approve", self.worker
+        refusal = self.terrace(*replace, expect=1)
+        self.assertIn(f"{self.worker} has /srv", refusal)
+        self.assertNotIn("shop_data", refusal)
+        self.put("apps/status.json", time="", volumes={self.worker: ["shop_data"]})
+        said = self.terrace(*replace)
+        self.assertRegex(said, rf"(?s)stay on their disks.*{self.worker} has shop_data.*data disk goes to another node")
+        self.assertNotIn("deletes data", said)
+        self.assertNotIn(self.worker, self.workers())
+
     def test_a_smaller_group_asks(self) -> None:
         self.assertEqual([each["ProcessName"] for each in self.group()["SuspendedProcesses"]], ["AZRebalance"])
         self.put("repairs.json", version=1, pauses={}, replacements=[], volumes={self.worker: ["/opt/data"]})
