@@ -61,11 +61,11 @@ class MountTranslator {
 
   void warn_of_local_data() {
     if (!volumes_.empty())
-      project_.remark(fmt::format(
-          "A local volume is lost with its node, except for its backups. Its tasks wait while that node is down: {}.",
-          fmt::join(volumes_, ", ")));
+      project_.remark(
+          fmt::format("A local volume is on the disk of one node. Its tasks wait while no node has that disk: {}.",
+                      fmt::join(volumes_, ", ")));
     if (!folders_.empty())
-      warn(fmt::format("A bind mount must exist on the node, and its data is lost with that node: {}.",
+      warn(fmt::format("A bind mount must exist on the node. Outside /opt/data, its data is lost with that node: {}.",
                        fmt::join(folders_, ", ")));
   }
 
