@@ -33,7 +33,7 @@ Task<Status<>> DiskKeeper::keep_for(VolumeLedger next) {
   }
   const auto unprotected = [&] { return unprotected_places(parts_.swarm(), book(), parts_.ledger(), next); };
   if (unprotected().empty()) co_return Status<>();
-  const Status<> kept = co_await reconcile();
+  const Status<> kept = co_await take_steps_alone();
   const std::set<Place> places = unprotected();
   if (places.empty()) co_return Status<>();
   co_return fail_with(Error::kConflict,
@@ -41,7 +41,15 @@ Task<Status<>> DiskKeeper::keep_for(VolumeLedger next) {
                                   kept.ok() ? "" : ": " + kept.error().message));
 }
 
+// Only a pass may give orders. So they also follow a book that a deploy has changed.
 Task<Status<>> DiskKeeper::reconcile() {
+  Status<> done = co_await take_steps_alone();
+  if (!stored_.is_loaded()) co_return done;
+  const Status<> ordered = co_await parts_.nodes.order(book().orders);
+  co_return done.ok() ? ordered : done;
+}
+
+Task<Status<>> DiskKeeper::take_steps_alone() {
   if (std::exchange(is_planning_, true)) co_return Status<>();
   const Status<> done = co_await catch_exceptions(take_steps());
   is_planning_ = false;
@@ -100,7 +108,6 @@ Task<Result<bool>> DiskKeeper::take_round(DiskQuestions questions) {
   shortage_ = plan.shortage;
   const bool has_changed = plan.book != book();
   CO_TRY(co_await store(plan.book));
-  CO_TRY(co_await parts_.nodes.order(plan.book.orders));
   for (const DiskCall& call : plan.calls) {
     const Result<std::string> result = co_await parts_.cloud.call(call);
     note_result(plan.book, call, result, swarm.now);

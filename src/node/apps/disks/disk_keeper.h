@@ -45,6 +45,7 @@ class DiskKeeper {
   const std::string& shortage() const { return shortage_; }
 
  private:
+  Task<Status<>> take_steps_alone();
   Task<Status<>> take_steps();
   Task<Status<>> read_requests();
   Task<Result<bool>> take_round(DiskQuestions questions);
