@@ -14,7 +14,7 @@ namespace terrace::cluster {
 namespace {
 
 constexpr int64_t kSnapshotSlack_s = int64_t{30} * 60;
-constexpr int64_t kFirstSnapshot_s = int64_t{2} * 3600;  // it copies the whole disk
+constexpr int64_t kFirstDiskSnapshot_s = int64_t{2} * 3600;  // it copies the whole disk
 
 class DiskJudge {
  public:
@@ -83,7 +83,7 @@ class DiskJudge {
     if (interval_s == 0) return false;
     // A disk from another zone is a new volume.
     const int64_t start_s = std::max(disk.since, disk.arrived);
-    const int64_t last_s = disk.snapshot.time >= start_s ? disk.snapshot.time : start_s + kFirstSnapshot_s;
+    const int64_t last_s = disk.snapshot.time >= start_s ? disk.snapshot.time : start_s + kFirstDiskSnapshot_s;
     return facts_.now_s - last_s > 2 * interval_s + kSnapshotSlack_s;
   }
 
