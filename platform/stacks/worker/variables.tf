@@ -36,7 +36,7 @@ variable "worker_instance_type" {
 }
 
 variable "worker_disk_gib" {
-  description = "Volume sizes of each worker in GiB: root for the operating system, docker for images and containers, data for the applications' data. Changes a running cluster: with a roll."
+  description = "Volume sizes of each worker in GiB: root for the operating system, docker for images and containers, data for the applications' data. terrace up grows the data disks of running nodes to a larger data. Changes a running cluster: with a roll."
   type = object({
     root   = optional(number, 16)
     docker = optional(number, 12)
