@@ -111,6 +111,17 @@ uint64_t take_data_size(Json& data) {
   return 0;
 }
 
+// An emulator lists the template's own tags in its first version. They reach no node.
+Json launch_data_of(const Json& version) {
+  Json data = object_at(version, "LaunchTemplateData");
+  Json tags = Json::array();
+  for (const Json& each : list_at(data, "TagSpecifications")) {
+    if (text_at(each, "ResourceType") != "launch-template") tags.push_back(each);
+  }
+  data["TagSpecifications"] = std::move(tags);
+  return data;
+}
+
 // Sets Node::has_grown. `wanted` is the group's LaunchTemplateData without the data disk's size. A node of which EC2
 // does not tell stays outdated.
 Task<void> find_grown_nodes(aws::Backend& backend, Group& group, Json wanted) {
@@ -123,7 +134,7 @@ Task<void> find_grown_nodes(aws::Backend& backend, Group& group, Json wanted) {
   if (!earlier) co_return;
   Json instances = Json::array();
   for (const Json& version : list_at(*earlier, "LaunchTemplateVersions")) {
-    Json data = object_at(version, "LaunchTemplateData");
+    Json data = launch_data_of(version);
     if (take_data_size(data) >= group.data_gib || data != wanted) continue;
     for (const Node& node : group.nodes) {
       if (node.template_version == std::to_string(number_of(version, "VersionNumber"))) instances.push_back(node.id);
@@ -156,7 +167,7 @@ Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std:
     Json versions = answer->value("LaunchTemplateVersions", Json::array());
     if (versions.empty()) continue;
     group.template_version = std::to_string(number_of(versions[0], "VersionNumber"));
-    Json data = object_at(versions[0], "LaunchTemplateData");
+    Json data = launch_data_of(versions[0]);
     group.image_id = text_at(data, "ImageId");
     group.instance_type = text_at(data, "InstanceType");
     group.data_gib = take_data_size(data);

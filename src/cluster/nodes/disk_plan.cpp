@@ -50,8 +50,8 @@ void take_out(NodeVolumes& volumes, const std::string& instance, Predicate predi
 // An old report tells nothing, and the roll waits for a new one.
 bool may_answer(const RollView& view, const Node& node) {
   const auto stage = view.stages.find(node.id);
-  return stage == view.stages.end() || stage->second == NodeStage::kReady || stage->second == NodeStage::kUnreported ||
-         view.in_handover.contains(node.id);
+  return !view.expects_reports || stage == view.stages.end() || stage->second == NodeStage::kReady ||
+         stage->second == NodeStage::kUnreported || view.in_handover.contains(node.id);
 }
 
 }  // namespace
