@@ -14,6 +14,25 @@
 
 namespace terrace::node {
 
+namespace {
+
+// The ended tasks of a node that had an order may have used another data disk, so they say nothing of its present one.
+NodeVolumes present_volumes(const VolumeLedger& ledger, const VolumeView& view) {
+  if (view.disks == nullptr || view.disks->orders.empty()) return volumes_by_instance(ledger, view.docker);
+  std::set<std::string> ordered;
+  for (const SwarmNode& node : view.docker.nodes)
+    if (view.disks->orders.contains(node.instance)) ordered.insert(node.id);
+  DockerView docker = view.docker;
+  for (SwarmTask& task : docker.tasks) {
+    if (task.should_run() || !ordered.contains(task.node_id)) continue;
+    std::erase_if(task.spec.volumes,
+                  [](const std::string& each) { return !each.starts_with('/') || is_on_data_disk(each); });
+  }
+  return volumes_by_instance(ledger, docker);
+}
+
+}  // namespace
+
 VolumeView VolumeKeeper::view() const {
   const ObservedState& observed = parts_.observed;
   return {whole_seconds(parts_.clock.wall()),
@@ -145,7 +164,7 @@ Task<Status<>> VolumeKeeper::reconcile(std::set<std::string> held) {
 
 void VolumeKeeper::add_to(AppsReport& report) const {
   if (!is_loaded_) return;  // a reader then assumes that each volume may be on any node
-  report.volumes = volumes_by_instance(ledger(), parts_.observed.docker());
+  report.volumes = present_volumes(ledger(), view());
   for (const std::string& instance : gone_) report.volumes->erase(instance);  // Docker still lists their tasks
   for (AppReport& app : report.applications) {
     explain_volumes(app, view(), ledger(),
@@ -173,7 +192,7 @@ Task<Result<NodeVolumes>> VolumeKeeper::read_all_volumes() {
   if (!repairs.ok()) co_return Failure{repairs.error()};
   const Result<Stored<VolumeLedger>> stored = co_await kVolumeLedger.read(parts_.store);
   if (!stored.ok()) co_return Failure{stored.error()};
-  NodeVolumes volumes = volumes_by_instance(stored->value.value_or(ledger()), parts_.observed.docker());
+  NodeVolumes volumes = present_volumes(stored->value.value_or(ledger()), view());
   RepairRecord record = repairs->value.value_or(RepairRecord());
   for (auto& [instance, names] : record.volumes) volumes[instance].merge(names);
   for (const SwarmNode& node : parts_.observed.docker().nodes) {
