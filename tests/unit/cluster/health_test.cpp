@@ -63,6 +63,19 @@ HealthFacts healthy_facts() {
   return facts;
 }
 
+TEST(Health, GivesOneAdviceForBothNodesOfAHandover) {
+  HealthFacts facts = healthy_facts();
+  for (const char* id : {"i-w1", "i-w2"}) facts.swarm->problems.push_back({"It is down.", SwarmProblem::kNodeDown, id});
+  KeptDisk& disk = facts.disks.emplace().disks.emplace_back();
+  disk.place = Place("i-w1");
+  disk.state = DiskState::kMoving;
+  disk.move.successor = "i-w2";
+  const auto has_code = [](const char* code) { return ::testing::Field(&Problem::code, code); };
+  EXPECT_THAT(judge_health(facts).problems, ElementsAre(has_code("disk_moving")));
+  disk.place = Place("i-gone");
+  EXPECT_THAT(judge_health(facts).problems, Contains(has_code("node_not_in_swarm")));
+}
+
 struct Fault {
   const char* code;
   int exit_code;
