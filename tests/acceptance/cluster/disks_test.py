@@ -182,7 +182,7 @@ class Disks(Reports, cluster.AppliedCase):
         ]:
             self.book(self.disk(**members))
             found = self.problems(2)
-            self.assertEqual({name: each["level"] for name, each in found.items()}, {code: level})
+            self.assertEqual({name: each["severity"] for name, each in found.items()}, {code: level})
         self.assertEqual((found[code]["cause"][:4], found[code]["command"]), ("Why.", "do"))
         event = {"time": now, "kind": "waiting", "volume": self.volume, "instance": self.worker, "text": "It waits."}
         self.book(unkept={self.worker: "IAM denies it."}, events=[event])
