@@ -53,12 +53,15 @@ Result<DiskRemains> read_remains(const Cluster& cluster, const DiskBook& book, c
 }
 
 // The swarm leader may delete the object, or use it, at the same time. The next list shows what is left.
-Result<bool> delete_in_ec2(const Cluster& cluster, const std::string& operation, const char* member,
-                           const std::string& id) {
-  const aws::ApiResult answer = cluster.loop.run(cluster.aws().client().call("ec2", operation, {{member, id}}));
-  if (answer.ok()) return true;
+Status<> delete_in_ec2(const Cluster& cluster, Reporter& reporter, const char* kind, const std::string& id,
+                       Task<aws::ApiResult> request) {
+  const aws::ApiResult answer = cluster.loop.run(std::move(request));
+  if (answer.ok()) {
+    reporter.event({{"type", "deleted"}, {kind, id}}, fmt::format("Deleted the {} {}.", kind, id));
+    return reporter.check_interrupt();
+  }
   const std::string& code = answer.error().code;
-  if (code.ends_with(".NotFound") || code == "VolumeInUse" || code == "IncorrectState") return false;
+  if (code.ends_with(".NotFound") || code == "VolumeInUse" || code == "IncorrectState") return {};
   return Failure{request_failed("Deleting " + id, answer.error())};
 }
 
@@ -119,22 +122,20 @@ Status<> delete_disk_remains(const Cluster& cluster, Reporter& reporter, const D
     if (left.empty()) return Poll::kDone;
     if (approved.empty()) return refuse("The cluster has kept a disk since the question", remains_lines(left));
     options.timed_out = {Error::kTimeout, "EC2 has not deleted all disks and snapshots", "It still lists some."};
-    const auto remove = [&](const char* kind, const char* operation, const char* member,
-                            const std::string& id) -> Status<> {
-      TRY(reporter.check_interrupt());
-      if (TRY(delete_in_ec2(cluster, operation, member, id)))
-        reporter.event({{"type", "deleted"}, {kind, id}}, fmt::format("Deleted the {} {}.", kind, id));
-      return {};
-    };
+    TRY(reporter.check_interrupt());
+    aws::Client& client = cluster.aws().client();
     for (const TaggedVolume& each : left.volumes) {
       if (each.instance.empty()) {
-        TRY(remove("disk", "DeleteVolume", "VolumeId", each.id));
+        TRY(delete_in_ec2(cluster, reporter, "disk", each.id,
+                          client.call("ec2", "DeleteVolume", {{"VolumeId", each.id}})));
       } else {
         options.timed_out.detail = fmt::format("{} is still attached to {}.", each.id, each.instance);
         reporter.progress(fmt::format("Waiting until {} is detached from {}", each.id, each.instance));
       }
     }
-    for (const TaggedSnapshot& each : left.snapshots) TRY(remove("snapshot", "DeleteSnapshot", "SnapshotId", each.id));
+    for (const TaggedSnapshot& each : left.snapshots)
+      TRY(delete_in_ec2(cluster, reporter, "snapshot", each.id,
+                        client.call("ec2", "DeleteSnapshot", {{"SnapshotId", each.id}})));
     return Poll::kWaiting;
   });
   if (!deleted.ok()) {
