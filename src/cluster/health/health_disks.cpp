@@ -49,7 +49,7 @@ class DiskJudge {
             fmt::format("The step \"{}\" began {} ago. Its services are down until it has arrived. {}",
                         to_string(disk.move.step), age_text(disk.move.since, facts_.now_s), snapshot_sentence(disk)));
       case DiskState::kLost:
-        return add(disk, Level::kCritical, "disk_lost", "is lost", snapshot_sentence(disk),
+        return add(disk, Level::kCritical, "disk_lost", "is lost", disk.why.empty() ? snapshot_sentence(disk) : "",
                    "terrace apps volumes recover " + disk.place.name);
       case DiskState::kSuperseded:
         return judge_superseded(disk);
