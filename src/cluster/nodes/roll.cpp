@@ -235,10 +235,10 @@ class Roll {
 
   // Restores the group's size if a roll has increased it.
   Status<> restore_size() {
-    TRY(disks_.widen());
-    if (!record_.usual) return {};
+    if (!record_.usual) return disks_.widen();
     if (view_.group.max != record_.usual->max || view_.group.desired != *view_.size)
       TRY(effects_.resize(view_.group, {*view_.size, record_.usual->max}, ""));
+    TRY(disks_.widen());  // not before, or the group might launch a node, and then choose which one to terminate
     record_.usual = record_.grown = std::nullopt;
     return save_record();
   }

@@ -112,7 +112,7 @@ class Handovers(DiskCase):
         orders = {self.worker: {"number": 2, "volume": ""}, new: {"number": 1, "volume": self.volume}}
         self.publish(new, orders=orders, outcomes={request["id"]: {"ended": True}})
         self.assertIn("no data disk", self.terrace("roll", "-auto-approve", "worker"))
-        self.assertEqual((list(self.workers()), self.group()["MaxSize"], len(self.requests())), ([new], 1, 1))
+        self.assertEqual((list(self.workers()), self.group()["DesiredCapacity"], len(self.requests())), ([new], 1, 1))
 
     def test_a_damaged_book_is_not_taken_for_no_disks(self) -> None:
         self.put("disks", version=1, disks="damaged")

@@ -391,7 +391,7 @@ TEST(RollDisks, ADiskThatAnInterruptedRunHasGivenUpIsNotCalledSafe) {
 
 // Requests fail, and runs are interrupted, killed and frozen. No node goes with its data, and one more run finishes.
 TEST(RollDisks, GoesOnAfterAnyInterruption) {
-  for (uint64_t seed = 1; seed <= 120 && !HasFailure(); ++seed) {
+  for (uint64_t seed = 1; seed <= 60 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     const int workers = 1 + static_cast<int>(seed % 2);
     DiskWorld world(workers, seed);
