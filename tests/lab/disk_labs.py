@@ -1,4 +1,4 @@
-"""A worker's data disk outlives it, while SQLite and PostgreSQL take writes. ./terrace-dev lab-test runs these cases."""
+"""A worker's data disk outlives it, while databases take writes. ./terrace-dev lab-test runs these cases."""
 
 import pathlib
 import tempfile
