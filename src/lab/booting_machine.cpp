@@ -221,7 +221,7 @@ class VirtualMachine final : public BootingMachine {
   }
 
  private:
-  static constexpr size_t kPorts = 6;
+  static constexpr size_t kPorts = 8;  // each takes one disk in a boot
 
   // Returns the shell's words for QEMU and the other children of start-machine.
   std::string processes() const { return fmt::format("$(cat /proc/{0}/task/{0}/children)", pid()); }
@@ -241,49 +241,41 @@ class VirtualMachine final : public BootingMachine {
     std::filesystem::create_symlink(volume.path, join_path(folder(), serial), error);
     if (error && error != std::errc::file_exists) return Failure{folder() + ": " + error.message()};
     if (!up()) return {};
-    const auto port = std::ranges::find(ports_, "");
-    if (port == ports_.end()) return Failure{name() + " has no free port"};
+    if (used_ports_ >= kPorts) return Failure{name() + " must reboot before it takes another disk"};
     Status<> told =
         tell_monitor(fmt::format("drive_add 0 file={0},format=raw,if=none,id={0},discard=unmap\n"
                                  "device_add nvme,drive={0},id=nvme-{0},serial={0},bus=port{1}\n",
-                                 serial, port - ports_.begin()));
-    if (told.ok()) *port = volume.id;
+                                 serial, used_ports_));
+    if (told.ok()) ++used_ports_;
     return told;
   }
 
-  // QEMU closes the file once the guest has agreed.
   Result<bool> unplug(const Volume& volume) override {
-    const auto port = std::ranges::find(ports_, volume.id);
-    if (port == ports_.end() || !up()) return true;
+    if (!up()) return true;
     const std::string is_open =
         fmt::format(R"(for each in {}; do ls -l /proc/$each/fd; done | grep -q "/$0$")", processes());
     const Result<int> open = run_briefly({"sh", "-c", is_open, volume.id});
-    if (open.ok() && *open == 1) {
-      port->clear();
-      return true;
-    }
+    if (open.ok() && *open == 1) return true;
     const Result<int> mounted =
         status_inside({"sh", "-c", R"(lsblk -rno SERIAL,MOUNTPOINTS | grep -q "^$0.* /")", serial_of(volume)});
     if (mounted.ok() && *mounted == 0) return false;
-    if (mounted.ok() && *mounted == 1) (void)tell_monitor("device_del nvme-" + serial_of(volume) + "\n");
+    if (mounted.ok() && *mounted == 1)
+      (void)tell_monitor(fmt::format("device_del nvme-{0}\ndrive_del {0}\n", serial_of(volume)));
     return Failure{name() + " has not ejected it yet"};
   }
 
   Status<> prepare_script(const std::vector<Volume>& disks, Contained* process) override {
-    ports_.clear();
-    for (const Volume& disk : disks) ports_.push_back(disk.id);
-    ports_.resize(std::max(kPorts, disks.size()));
+    used_ports_ = disks.size();
     process->arguments = {script("start-machine")};
     process->environment.insert(
         process->environment.end(),
         {fmt::format("ACCELERATOR={}", options().kvm ? "kvm" : "tcg"), fmt::format("MEMORY={}", options().memory_mib),
-         fmt::format("AHEAD={}", whole_seconds(ahead_)), "IMAGE=" + options().image,
-         fmt::format("PORTS={}", ports_.size())});
+         fmt::format("AHEAD={}", whole_seconds(ahead_)), "IMAGE=" + options().image, fmt::format("PORTS={}", kPorts)});
     return {};
   }
 
   Duration ahead_{0};
-  std::vector<std::string> ports_;  // the volume at each PCI Express port, if any
+  size_t used_ports_ = 0;
 };
 
 }  // namespace
