@@ -67,6 +67,7 @@ DiskPlan DiskPass::run() && {
   }
   for (const KeptDisk& disk : disks_) {
     for (const std::string* volume : {&disk.volume, &disk.move.copy}) follow_orders(disk, *volume);
+    if (disk.is_away()) follow_orders(disk, disk.spare);  // a successor may have tried it
     prune_snapshots(disk);
   }
   // A node remembers its last order.

@@ -62,6 +62,7 @@ class DiskPass {
   void take_step(KeptDisk& disk);
   void create_copy(KeptDisk& disk);
   void clear_successor(KeptDisk& disk);
+  void doubt_snapshot(KeptDisk& disk);
   void await_mount(KeptDisk& disk);
   void arrive(KeptDisk& disk, const VolumeInventory& inventory);
   bool abandon_move(KeptDisk& disk, const std::string& why, bool blames_successor);

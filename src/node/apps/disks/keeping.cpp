@@ -20,6 +20,13 @@ std::string attached_as(const DiskFacts& facts, const std::string& instance, con
   return {};
 }
 
+bool has_task(const VolumeView& swarm, const std::string& instance) {
+  const SwarmNode* node = swarm.node_of(instance);
+  return node != nullptr && node->is_up() && std::ranges::any_of(swarm.docker.tasks, [&](const SwarmTask& task) {
+           return task.node_id == node->id && task.may_still_run();
+         });
+}
+
 }  // namespace
 
 void DiskPass::keep(const Place& place) {
@@ -137,8 +144,10 @@ void DiskPass::follow_node(KeptDisk& disk) {
   if (disk.state == DiskState::kKept)
     enter(disk, DiskState::kWaiting,
           fmt::format("{} is gone. Its disk {} waits for another node.", instance, disk.volume));
-  // A node that is being drained can still unmount it.
-  if (is_there && disk.spare.empty() && listed(instance) != nullptr && is_gone(instance)) order(instance, "");
+  // A node that is being drained can still unmount it. That stops Docker, which must first report its tasks as ended.
+  if (is_there && disk.spare.empty() && listed(instance) != nullptr && is_gone(instance) &&
+      !has_task(view_.swarm, instance))
+    order(instance, "");
 }
 
 void DiskPass::go_home(KeptDisk& disk) {
@@ -164,6 +173,9 @@ void DiskPass::follow_loss(KeptDisk& disk) {
     return enter(disk, exists ? DiskState::kSuperseded : DiskState::kDeleted,
                  fmt::format("No volume waits for the lost disk {} any more.", disk.volume));
   }
+  if (disk.volume.empty())
+    return explain(disk, fmt::format("No node can mount its snapshot {}. Restore a backup.", disk.snapshot.id),
+                   "terrace apps volumes", true);
   const std::string fate = exists ? "EC2 reports an error of this disk." : "EC2 no longer has this disk.";
   if (disk.snapshot.id.empty()) return explain(disk, fate + " It has no snapshot.", "terrace apps volumes", true);
   explain(disk, fmt::format("{} Its snapshot is of {}.", fate, rfc3339(std::chrono::seconds(disk.snapshot.time))),

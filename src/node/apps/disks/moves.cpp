@@ -173,6 +173,13 @@ void DiskPass::clear_successor(KeptDisk& disk) {
     begin_step(disk, move.request.empty() ? DiskStep::kAttach : DiskStep::kRelease);
 }
 
+// A recovery that no node can mount must end, so that an operator can restore a backup.
+void DiskPass::doubt_snapshot(KeptDisk& disk) {
+  const int64_t first = book_.tried.try_emplace("mount " + disk.snapshot.id, now_).first->second;
+  if (now_ - first >= kSlowStepSeconds)
+    enter(disk, DiskState::kLost, fmt::format("No node can mount the snapshot {}.", disk.snapshot.id));
+}
+
 void DiskPass::await_mount(KeptDisk& disk) {
   const std::string successor = disk.move.successor;
   if (!has_obeyed(successor)) return;
@@ -180,6 +187,7 @@ void DiskPass::await_mount(KeptDisk& disk) {
     // Early nodes may have their two disks swapped.
     const bool tries_spare = !disk.spare.empty() && book_.tried.try_emplace("swap " + disk.place.name, now_).second;
     abandon_move(disk, fmt::format("{} can't mount it: {}", successor, error), !tries_spare);
+    if (disk.volume.empty()) return doubt_snapshot(disk);
     if (disk.spare.empty()) return;
     std::swap(disk.volume, disk.spare);
     disk.snapshot = {};
@@ -198,8 +206,8 @@ void DiskPass::arrive(KeptDisk& disk, const VolumeInventory& inventory) {
   const DiskMove move = std::exchange(disk.move, {});
   note(disk, "arrived", fmt::format("The disk of {} has arrived on {}.", disk.place.name, move.successor));
   const bool is_whole = std::ranges::all_of(view_.ledger.copies, [&](const VolumeCopy& copy) {
-    return copy.place != disk.place || !is_named_volume(copy.name) || !copy.may_have_data() ||
-           (inventory.contains(copy.name) && inventory.at(copy.name).identity == copy.identity);
+    if (copy.place != disk.place || !is_named_volume(copy.name) || !copy.is_live() || copy.is_empty) return true;
+    return inventory.contains(copy.name) && (copy.identity.empty() || inventory.at(copy.name).identity == copy.identity);
   });
   split_off(disk, std::exchange(disk.spare, {}), is_whole ? DiskState::kRetiring : DiskState::kSuperseded);
   if (KeptDisk* own = move.own.empty() ? nullptr : recorded(move.own); own != nullptr && own->has_copies())
@@ -244,7 +252,7 @@ bool DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_
 // The attachment is the fence. Only a node that has released a disk, or that EC2 is shutting down, loses it.
 void DiskPass::follow_orders(const KeptDisk& disk, const std::string& volume) {
   const EbsVolume* known = volume_of(volume);
-  if (known == nullptr || disk.state == DiskState::kSuperseded || disk.state == DiskState::kDeleted) return;
+  if (known == nullptr || disk.state == DiskState::kDeleted) return;
   if (known->state == EbsVolume::kAvailable) {
     const bool is_due =
         disk.move.step == DiskStep::kAttach ? volume == target_of(disk) : disk.state == DiskState::kKept;
@@ -258,6 +266,14 @@ void DiskPass::follow_orders(const KeptDisk& disk, const std::string& volume) {
   const bool is_unwanted = given != book_.orders.end() && given->second.volume != volume;
   if (is_unwanted && known->state != EbsVolume::kDetaching && (has_obeyed(node) || !view_.policy.wait_for_release))
     return call({.kind = DiskCall::kDetach, .volume = volume, .instance = node}, kDetachRetrySeconds);
+  // A node that gets its own disk back has no other attempt to fall back on.
+  const bool is_stuck = known->state == EbsVolume::kAttaching && disk.state == DiskState::kKept && has_obeyed(node);
+  if (is_stuck && answer_of(node)->mounted.empty()) {
+    const auto began = book_.tried.find(key_of({.kind = DiskCall::kAttach, .volume = volume}));
+    if (began == book_.tried.end() || now_ - began->second >= kStaleFactSeconds)
+      call({.kind = DiskCall::kDetach, .volume = volume, .instance = node}, kDetachRetrySeconds);
+    return;
+  }
   const Instance* instance = listed(node);
   const bool is_shutting_down =
       instance != nullptr && instance->lifecycle.starts_with("Terminat") && instance->lifecycle != "Terminating:Wait";

@@ -75,7 +75,10 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
     if (std::ranges::any_of(book_.events, has_arrived)) return {.has_ended = true};
     return {true, fmt::format("No volume waits for a disk of {}.", request.instance)};
   }
-  if (disk->volume.empty() && !request.snapshot.empty()) return {};  // it is on its way
+  if (disk->volume.empty() && !request.snapshot.empty()) {
+    if (disk->is_away()) return {};
+    if (request.time <= disk->since) return {true, fmt::format("No node can mount the snapshot {}.", disk->snapshot.id)};
+  }
   if (now_ - request.time >= 2 * kDiskRequestSeconds) return {true, request.instance + " was not terminated."};
   if (disk->state == DiskState::kKept && !is_gone(request.instance)) return {};
   if (is_in_service(request.instance)) return {};
