@@ -16,6 +16,7 @@ struct Mark {
   int write = 0;
   bool operator==(const Mark&) const = default;
 };
+using Files = std::map<std::string, Mark>;  // of a disk, by volume
 
 class Judge {
  public:

@@ -32,26 +32,50 @@ Life::Life(uint64_t seed, LeaderPolicy policy, bool trace, void (*focus)(LifeCha
       chaos_{one_of(*this, std::array{0.0, 0.03, 0.1}), draw() < 0.8, one_of(*this, std::array{0.0, 0.05, 0.2}),
              one_of(*this, std::array{0.0, 0.0, 0.3})},
       policy_(policy) {
+  if (seed % 2 == 0)
+    chaos_.disks = {one_of(*this, std::array{0.0, 0.05, 0.2}), one_of(*this, std::array{0.0, 0.01, 0.04}),
+                    one_of(*this, std::array{0.0, 0.01, 0.04}), one_of(*this, std::array{0.0, 0.02, 0.1}),
+                    one_of(*this, std::array{0.0, 0.0, 0.7})};
   if (focus != nullptr) focus(chaos_);
   leader_.failure_rate = chaos_.fault_rate;
   for (int i = 1 + draw_below(3); i >= 0; --i) swarm_.add_worker(std::to_string(i % 2));
-  if (!chaos_.reports_volumes) return;
+  if (chaos_.disks) add_disks();
+  if (!disks_ && !chaos_.reports_volumes) return;
   Mark& mark = swarm_.disks[one_of(*this, swarm_.docker.nodes).id][kExternalVolume];
   judge_.touch("the operator", kExternalVolume, mark, true);
   judge_.expect(kExternalVolume, {mark.line});
+  imported_ = mark;
 }
 
 // ---- Time and faults ------------------------------------------------------------------------------------------------
 
-void Life::terminate(const std::string& instance) {
+void Life::report_volumes() {
+  if (disks_) {
+    disks_->nodes.report();
+  } else if (chaos_.reports_volumes) {
+    swarm_.report_volumes();
+  }
+}
+
+void Life::terminate(const std::string& instance, bool shrinks) {
   // No application has had these, so terrace has nobody to tell.
   for (const VolumeReport& each : node::volume_reports(leader_.view())) {
     if (each.is_found && each.instance == instance && each.name == kExternalVolume) judge_.excuse(each.name);
   }
-  swarm_.replace_worker(instance);
+  if (!disks_) return swarm_.replace_worker(instance);
+  // Nothing waits for the disk of a volume that somebody has filled by hand.
+  const ModelEc2::Volume& disk = disks_->ec2.volumes.at(disks_->ec2.machines.at(instance).disk);
+  const Files& files = disks_->ec2.files_of(disk);
+  if (files.contains(kExternalVolume) && files.at(kExternalVolume) == imported_ &&
+      (disk.is_deleted_on_termination || swarm_.now - disk.kept < 300)) {
+    disks_->judge.waive(disk.identity, {{kExternalVolume, imported_}});
+    judge_.excuse(kExternalVolume);
+  }
+  disks_->ec2.terminate(instance, shrinks || draw() < 0.4, shrinks);
 }
 
 void Life::suffer() {
+  if (swarm_.docker.nodes.empty()) return;
   ++faults_;
   docker::SwarmNode& node = swarm_.docker.nodes.at(draw_below(static_cast<int>(swarm_.docker.nodes.size())));
   const int kind = draw_below(8);
@@ -142,7 +166,7 @@ void Life::tick() {
     ++rivalries_;
     compete();
   }
-  swarm_.now += kPassSeconds;
+  swarm_.now += disks_ && draw() < 0.3 ? kPassSeconds / 5 : kPassSeconds;
   for (docker::SwarmNode& node : swarm_.docker.nodes) {
     if (node.is_down() && draw() < 0.4) node.state = docker::SwarmNode::State::kReady;
   }
@@ -152,9 +176,11 @@ void Life::tick() {
     ++faults_;
     if (swarm_.disks.contains(job.step().place.name)) terminate(job.step().place.name);
   }
+  if (disks_) advance_disks();
   swarm_.schedule();
-  if (chaos_.reports_volumes) swarm_.report_volumes();
+  report_volumes();
   leader_.pass();
+  if (disks_) check_disks();
   for (const docker::Service& service : swarm_.docker.services) {
     if (service.replicas > 0) requests_judge_.use_data(service.app, service.full_name + " runs");
   }
@@ -284,7 +310,7 @@ void Life::delete_copy(const std::string& instance, const std::string& volume) {
 
 // As `terrace roll` does: moves what can move, and terminates the node if the ledger has nothing left on it.
 void Life::replace_worker() {
-  const std::string instance = one_of(*this, swarm_.docker.nodes).id;
+  const std::string instance = disks_ ? any_worker() : one_of(*this, swarm_.docker.nodes).id;
   for (bool has_moved = true; has_moved && !over_;) {
     const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
     const auto next = std::ranges::find_if(
@@ -294,7 +320,8 @@ void Life::replace_worker() {
   }
   tick();
   if (!swarm_.disks.contains(instance) || leader_.ledger.guarded().contains(instance)) return;
-  const std::map<std::string, Mark> deleted = swarm_.disks.at(instance);
+  if (disks_) return terminate(instance);
+  const Files deleted = swarm_.disks.at(instance);
   swarm_.replace_worker(instance);
   note("roll", "");
   for (const auto& each : deleted) {
@@ -361,6 +388,7 @@ bool Life::follow(const std::string& advice) {
 }
 
 void Life::take_command() {
+  if (disks_ && draw() < 0.4) return take_disk_command();
   const std::string app = draw() < 0.15 && leader_.records.contains("staging") ? "staging" : "shop";
   const std::vector<const docker::Service*> services = leader_.view().services_of(app);
   const std::vector<VolumeReport> volumes = node::volume_reports(leader_.view());
@@ -389,7 +417,7 @@ void Life::take_command() {
     roll_out("scale", app, target);
   } else if (kind == 17) {
     roll_out("rollback", "shop", {one_of(*this, leader_.versions).first, {}});
-  } else if (draw() < 0.6) {
+  } else if (disks_ || draw() < 0.6) {
     note("remove", "");
     remove(app);
     settle();
@@ -401,6 +429,7 @@ void Life::take_command() {
 // Without faults, the commands that terrace prints bring all tasks back.
 void Life::check_recovery(const std::string& app) {
   for (int i = 0; i < kMaxAdvice && !over_; ++i) {
+    if (disks_) tend_disks();
     settle();
     swarm_.schedule();
     if (swarm_.has_all_tasks(app)) return;
@@ -413,7 +442,7 @@ void Life::check_recovery(const std::string& app) {
 }
 
 std::vector<std::string> Life::run() {
-  if (chaos_.reports_volumes) swarm_.report_volumes();
+  report_volumes();
   leader_.pass();
   deploy(new_project(*this));
   for (int i = 0; i < kCommands && !over_; ++i) {
@@ -423,7 +452,14 @@ std::vector<std::string> Life::run() {
   calm_ = true;
   leader_.failure_rate = 0;
   for (docker::SwarmNode& node : swarm_.docker.nodes) node.state = docker::SwarmNode::State::kReady;
+  if (disks_) {
+    disks_->chaos = {};
+    disks_->ec2.end_outages();
+    tick();
+  }
   for (const char* app : kApps) check_recovery(app);
+  if (disks_ && !over_) check_leftovers();
+  if (disks_ && over_ && traces()) say(to_text(DiskBook{disks_->leader.book().disks, disks_->leader.book().orders}));
   if (over_ && traces()) say(to_text(VolumeLedger{leader_.ledger.copies}));
   return violations_;
 }

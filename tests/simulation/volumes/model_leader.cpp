@@ -36,14 +36,15 @@ ModelLeader::ModelLeader(Scenario& scenario, Judge& judge, RequestJudge& request
 }
 
 node::DataView ModelLeader::view() const {
-  return {
-      {swarm_.now, swarm_.docker, records, swarm_.reports, swarm_.terminated, is_new_ ? nullptr : &backups, policy_},
-      ledger,
-      stacks_};
+  return {{swarm_.now, swarm_.docker, records, swarm_.reports, disks == nullptr ? swarm_.terminated : disks->gone(),
+           is_new_ ? nullptr : &backups, policy_, disks == nullptr ? nullptr : &disks->book()},
+          ledger,
+          stacks_};
 }
 
-void ModelLeader::store(VolumeLedger next) {
-  if (next == ledger) return;
+bool ModelLeader::store(VolumeLedger next) {
+  if (next == ledger) return true;
+  if (disks != nullptr && !disks->keep_for(next)) return false;
   ledger = std::move(next);
   ledger.homes = node::homes_of(ledger);
   for (const VolumeCopy& copy : ledger.copies) {
@@ -54,6 +55,7 @@ void ModelLeader::store(VolumeLedger next) {
         swarm_.disks.contains(copy.place.name))
       judge_.replace_further_copy(copy.name, swarm_.disks.at(copy.place.name)[copy.name]);
   }
+  return true;
 }
 
 void ModelLeader::hand_over() {
@@ -66,6 +68,7 @@ void ModelLeader::hand_over() {
       scenario_.violated("the changes of " + app + " differ when they are stored and read");
   }
   is_new_ = true;
+  if (disks != nullptr) disks->hand_over();
 }
 
 std::string ModelLeader::warnings(const std::string& app) const {
@@ -209,8 +212,7 @@ void ModelLeader::roll_out(const std::string& app, AppRecord& record) {
       record.missing_volumes = placed.error().missing_volumes;
       fail_rollout(record, placed.error().why);
     }
-    if (!placed.ok()) return;
-    store(*placed);
+    if (!placed.ok() || !store(*placed)) return;
     for (const std::string& volume : request.empty_volumes) judge_.excuse(volume);
     submit(app, record, request.users);
     record.deploy = "d";
@@ -305,8 +307,7 @@ ModelLeader::Progress ModelLeader::take_step(DataJob& job) {
       return done_if(true);
     case DataStep::kSwitch:
     case DataStep::kRelease:
-      store(node::ledger_after_step(view(), job));
-      return done_if(true);
+      return done_if(store(node::ledger_after_step(view(), job)));
     case DataStep::kStart:
       return done_if(TRY(node::have_started(view(), job, {})));
     case DataStep::kRemove:
@@ -335,16 +336,23 @@ void ModelLeader::take_steps() {
   }
   node::begin_jobs(view(), requests, book, deferred);
   for (const DataJob& job : book.jobs) requests.erase(job.id);
-  node::follow_fills(book, ledger);
+  VolumeLedger filled = ledger;
+  node::follow_fills(book, filled);
+  store(std::move(filled));
   for (const docker::Service& service : swarm_.docker.services) {
     if (const auto spec = node::spec_for_job(view(), book, service)) swarm_.put_service(*spec);
   }
 }
 
 void ModelLeader::pass() {
+  if (disks != nullptr) {
+    if (disks->has_died()) hand_over();
+    disks->pass();
+    if (disks->has_died()) return;
+  }
   VolumeLedger next = ledger;
   obstacles_ = node::update_ledger(view(), &book, next);
-  store(std::move(next));
+  const bool is_current = store(std::move(next));
   take_steps();
   node::RequestQueue turns = queue();
   AppStops stops = node::stops_of(book, desired);
@@ -355,7 +363,7 @@ void ModelLeader::pass() {
     begin_request(app, changes.accepted);
     if (records.contains(app)) roll_out(app, records.at(app));
   }
-  hold_services();
+  if (is_current) hold_services();
   is_new_ = false;
 }
 

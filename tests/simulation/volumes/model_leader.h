@@ -8,6 +8,7 @@
 
 #include "node/apps/inbox/queue.h"
 #include "node/apps/volumes/ledger.h"
+#include "simulation/volumes/disk_leader.h"
 #include "simulation/volumes/model_swarm.h"
 #include "simulation/volumes/request_judge.h"
 
@@ -24,6 +25,7 @@ struct LeaderPolicy : node::VolumePolicy {
   bool cancel_singly = true;
   bool stop_in_new_swarm = true;
   bool refuse_while_stopped = true;
+  node::DiskPolicy disks;
 };
 
 class ModelLeader {
@@ -50,12 +52,14 @@ class ModelLeader {
   app::AppBackups backups;
   std::map<std::string, Snapshot> snapshots;
   std::map<std::string, DataRequest> requests;
-  double failure_rate = 0;  // of the runs on data
+  double failure_rate = 0;      // of the runs on data
+  DiskLeader* disks = nullptr;  // without it, a disk goes with its node
 
  private:
   using Progress = Result<std::optional<node::StepResult>>;
 
-  void store(VolumeLedger next);
+  // Returns false while the disk of a new place is not kept.
+  bool store(VolumeLedger next);
   void accept(const std::string& app, size_t count, const AppStop& stop);
   void show_changes(const std::string& app);
   void begin_request(const std::string& app, const DesiredApp& wanted);

@@ -11,15 +11,29 @@ using docker::SwarmNode;
 using docker::SwarmTask;
 using docker::TaskState;
 
-void ModelSwarm::add_worker(const std::string& zone) {
-  // The order of the IDs says nothing about age.
-  const std::string id =
-      "i-" + std::to_string(scenario_.draw_below(10)) + std::to_string(disks.size() + terminated.size());
-  docker.nodes.push_back({.id = id,
-                          .instance = id,
+// The order of the IDs says nothing about age.
+std::string ModelSwarm::new_instance() {
+  return "i-" + std::to_string(scenario_.draw_below(10)) + std::to_string(instances_++);
+}
+
+void ModelSwarm::join(const std::string& instance, const std::string& zone) {
+  if (std::ranges::count(docker.nodes, instance, &SwarmNode::id) > 0) return;
+  docker.nodes.push_back({.id = instance,
+                          .instance = instance,
                           .role = "worker",
-                          .labels = {{"instance", id}, {"zone", zone}},
+                          .labels = {{"instance", instance}, {"zone", zone}},
                           .state = SwarmNode::State::kReady});
+}
+
+void ModelSwarm::stop_docker(const std::string& instance) {
+  for (SwarmNode& node : docker.nodes) {
+    if (node.id == instance) node.state = SwarmNode::State::kDown;
+  }
+}
+
+void ModelSwarm::add_worker(const std::string& zone) {
+  const std::string id = new_instance();
+  join(id, zone);
   disks[id] = {};
 }
 
@@ -136,12 +150,14 @@ bool ModelSwarm::has_all_tasks(const std::string& app) const {
   });
 }
 
+void ModelSwarm::report_volumes(const std::string& instance, const std::string& identity) {
+  node::VolumeInventory& inventory = reports[instance].inventory.emplace();
+  for (const auto& [name, mark] : disks.at(instance)) inventory[name] = {identity, "", mark.line == 0};
+}
+
 void ModelSwarm::report_volumes() {
   reports.clear();
-  for (const auto& [instance, volumes] : disks) {
-    node::VolumeInventory& inventory = reports[instance].inventory.emplace();
-    for (const auto& [name, mark] : volumes) inventory[name] = {instance, "", mark.line == 0};
-  }
+  for (const auto& [instance, volumes] : disks) report_volumes(instance, instance);
 }
 
 }  // namespace terrace::simulation

@@ -17,6 +17,9 @@ class ModelSwarm {
  public:
   ModelSwarm(Scenario& scenario, Judge& judge) : scenario_(scenario), judge_(judge) {}
 
+  std::string new_instance();
+  void join(const std::string& instance, const std::string& zone);
+  void stop_docker(const std::string& instance);
   void add_worker(const std::string& zone);
   // Its group launches another in the same zone.
   void replace_worker(const std::string& instance);
@@ -30,12 +33,13 @@ class ModelSwarm {
   // Runs one task of the service to its end. Returns false if no node meets the constraints.
   bool run_once(const docker::Service& service, const std::vector<std::string>& constraints);
   bool has_all_tasks(const std::string& app) const;
+  void report_volumes(const std::string& instance, const std::string& identity);
   void report_volumes();
 
   int64_t now = 1'000'000;
   docker::DockerView docker;
   node::WorkerReports reports;
-  std::map<std::string, std::map<std::string, Mark>> disks;  // by instance and volume
+  std::map<std::string, Files> disks;  // the mounted ones, by instance
   std::set<std::string> terminated;
 
  private:
@@ -46,6 +50,7 @@ class ModelSwarm {
   Scenario& scenario_;
   Judge& judge_;
   std::set<std::string> open_jobs_;
+  int instances_ = 0;
 };
 
 }  // namespace terrace::simulation

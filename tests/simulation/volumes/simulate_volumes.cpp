@@ -2,6 +2,7 @@
 //   simulate-volumes [SEEDS [FIRST]]     runs SEEDS lives (20000) from the seed FIRST (1)
 //   simulate-volumes -seed N             runs one life and prints its trace
 //   simulate-volumes -mutations          turns one rule off at a time; a life must then find a violation
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <vector>
@@ -29,6 +30,14 @@ void with_broken_restores(LifeChaos& chaos) {
   chaos = {.fault_rate = 0.1, .rival_rate = 0.2, .swap_loss_rate = 0.5};
 }
 
+void with_deaths(LifeChaos& chaos) {
+  chaos = {.disks = {{.aws_rate = 0.2, .death_rate = 0.1}}};
+}
+
+void with_old_nodes(LifeChaos& chaos) {
+  chaos = {.disks = {{.aws_rate = 0.2, .death_rate = 0.05, .old_share = 1}}};
+}
+
 const terrace::simulation::Mutation<LeaderPolicy, LifeChaos> kMutations[] = {
     {"a restore pairs copies by the order of their nodes", [](LeaderPolicy& policy) { policy.restore_by_copy = false; },
      without_faults, 4},
@@ -46,10 +55,20 @@ const terrace::simulation::Mutation<LeaderPolicy, LifeChaos> kMutations[] = {
      with_broken_restores, 8},
     {"any change ends the stop", [](LeaderPolicy& policy) { policy.refuse_while_stopped = false; },
      with_broken_restores, 24},
+    {"a task starts before its disk is kept", [](LeaderPolicy& policy) { policy.disks.keep_before_start = false; },
+     with_deaths, 24},
+    {"a disk is detached before its release", [](LeaderPolicy& policy) { policy.disks.wait_for_release = false; },
+     with_deaths, 1},
+    {"a disk is carried in an earlier snapshot",
+     [](LeaderPolicy& policy) { policy.disks.carry_fresh_snapshot = false; }, with_deaths, 4},
+    {"a disk is deleted before its last snapshot",
+     [](LeaderPolicy& policy) { policy.disks.snapshot_before_deletion = false; }, with_deaths, 1},
+    {"a disk arrives before its volumes are reported",
+     [](LeaderPolicy& policy) { policy.disks.wait_for_inventory = false; }, with_old_nodes, 1},
 };
 
 int run_lives(uint64_t count, uint64_t first) {
-  constexpr size_t kKindsOfCommands = 14;
+  constexpr size_t kKindsOfCommands = 17;
   std::map<std::string, int> successes;
   int failed = 0, faults = 0;
   for (uint64_t seed = first; seed < first + count && failed < 20; ++seed) {
@@ -59,6 +78,7 @@ int run_lives(uint64_t count, uint64_t first) {
     faults += life.faults();
     if (violations.empty()) continue;
     fmt::print("seed {}: {}\n", seed, violations.front());
+    std::fflush(stdout);
     ++failed;
   }
   fmt::print("Commands that succeeded: {}\n{} lives from {}: {} faults; {} lives failed\n", successes, count, first,

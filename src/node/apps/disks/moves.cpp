@@ -207,7 +207,8 @@ void DiskPass::arrive(KeptDisk& disk, const VolumeInventory& inventory) {
   note(disk, "arrived", fmt::format("The disk of {} has arrived on {}.", disk.place.name, move.successor));
   const bool is_whole = std::ranges::all_of(view_.ledger.copies, [&](const VolumeCopy& copy) {
     if (copy.place != disk.place || !is_named_volume(copy.name) || !copy.is_live() || copy.is_empty) return true;
-    return inventory.contains(copy.name) && (copy.identity.empty() || inventory.at(copy.name).identity == copy.identity);
+    return inventory.contains(copy.name) &&
+           (copy.identity.empty() || inventory.at(copy.name).identity == copy.identity);
   });
   split_off(disk, std::exchange(disk.spare, {}), is_whole ? DiskState::kRetiring : DiskState::kSuperseded);
   if (KeptDisk* own = move.own.empty() ? nullptr : recorded(move.own); own != nullptr && own->has_copies())

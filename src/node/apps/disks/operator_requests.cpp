@@ -77,7 +77,8 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
   }
   if (disk->volume.empty() && !request.snapshot.empty()) {
     if (disk->is_away()) return {};
-    if (request.time <= disk->since) return {true, fmt::format("No node can mount the snapshot {}.", disk->snapshot.id)};
+    if (request.time <= disk->since)
+      return {true, fmt::format("No node can mount the snapshot {}.", disk->snapshot.id)};
   }
   if (now_ - request.time >= 2 * kDiskRequestSeconds) return {true, request.instance + " was not terminated."};
   if (disk->state == DiskState::kKept && !is_gone(request.instance)) return {};
