@@ -1,8 +1,8 @@
 #include "node/worker/data_disk.h"
 
-#include <algorithm>
 #include <sstream>
 #include <system_error>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -21,6 +21,8 @@ constexpr Duration kBusyDiskPause = std::chrono::milliseconds(500);
 constexpr Duration kDiskProgramTimeout = std::chrono::minutes(5);
 constexpr Duration kQuickPullTimeout = std::chrono::seconds(20);
 constexpr Duration kWithdrawalTimeout = std::chrono::seconds(30);
+// Docker must tell the swarm that the tasks have ended. Otherwise their successors wait until the node counts as down.
+constexpr Duration kTaskReportDelay = std::chrono::seconds(3);
 constexpr Duration kDiskChangeTimeout = std::chrono::minutes(15);
 constexpr int kMountAttempts = 3;  // a device that has just appeared may not be readable yet
 constexpr int kNotAttachedCode = 3;
@@ -175,6 +177,7 @@ Task<Status<>> DataDisk::pass() {
 // A release that was called off may have stopped Docker.
 Task<Status<>> DataDisk::use_disk(DiskOrder order) {
   released_ = order.number;
+  idle_since_.reset();
   if (started_ != order.number) CO_TRY(co_await mount(order));
   if (phase_ == Phase::kInUse) co_return Status<>();
   const Result<std::string, DockerError> responds = co_await parts_.docker.ping();
@@ -190,16 +193,22 @@ Task<void> DataDisk::pull(std::string image) {
 // Returns whether Docker may stop now.
 Task<bool> DataDisk::drain(DiskOrder order) {
   if (phase_ == Phase::kAway) co_return true;
-  if (phase_ == Phase::kInUse) {
+  if (std::exchange(pulled_, order.number) != order.number) {
     TaskGroup pulls(parts_.loop);
     for (const std::string& image : order.images) pulls.add(pull(image));
     co_await pulls.join();
   }
   const Result<bool> is_busy = co_await has_replicated_tasks(parts_.docker);
-  if (is_busy.ok() && !*is_busy) co_return true;
+  const Duration now = parts_.loop.clock().monotonic();
+  if (is_busy.ok() && !*is_busy) {
+    if (!idle_since_) idle_since_ = now;
+    const bool had_no_tasks = phase_ == Phase::kInUse && !order.volume.empty();
+    co_return had_no_tasks || now - *idle_since_ >= kTaskReportDelay;
+  }
+  idle_since_.reset();
   if (order.number != order_.number) co_return false;
   if (phase_ == Phase::kInUse) enter(Phase::kWithdrawing);
-  const Duration waited = parts_.loop.clock().monotonic() - phase_since_;
+  const Duration waited = now - phase_since_;
   if (phase_ == Phase::kDraining) co_return waited >= SwarmPolicy{}.drain_timeout;
   if (!parts_.has_proxy() || waited >= kWithdrawalTimeout) enter(Phase::kDraining);
   co_return false;

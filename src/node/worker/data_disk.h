@@ -93,9 +93,11 @@ class DataDisk {
   Duration ordered_{0};             // wall time
   std::optional<DiskAnswer> disk_;  // what look() has seen
   Phase phase_ = Phase::kInUse;
-  Duration phase_since_{0};  // monotonic
+  Duration phase_since_{0};             // monotonic
+  std::optional<Duration> idle_since_;  // monotonic: since when drain() has seen no task
   uint64_t releases_ = 0;
   uint64_t released_ = 0;  // the number of the order for which no other disk is in use
+  uint64_t pulled_ = 0;    // of the one whose images were pulled
   uint64_t started_ = 0;   // and of the one for which Docker was started
   int failures_ = 0;       // of mounts in a row
   std::string error_;      // of the last one

@@ -154,7 +154,9 @@ TEST(DataDisk, TheProxyLeavesFirstAndThenTheTasks) {
     EXPECT_EQ(node.disk->phase(), Phase::kDraining);
     EXPECT_EQ(node.answer(), (DiskAnswer{"vol-own", true, true, 1, false}));
     if (do_tasks_stop) node.containers = Json::array();
-    node.wait(do_tasks_stop ? 1 : 185);
+    node.wait(2);
+    EXPECT_TRUE(node.has_docker) << "it has yet to report the end of the tasks";
+    node.wait(do_tasks_stop ? 2 : 185);
     EXPECT_TRUE(node.answer().is_released);
   }
 }
@@ -189,6 +191,7 @@ TEST(DataDisk, DockerStartsAgainIfAFailedReleaseIsCalledOff) {
   DiskNode node;
   node.is_busy = true;
   node.order(1, "");
+  node.wait(3);
   EXPECT_FALSE(node.answer().is_released || node.has_docker);
   node.order(2, "vol-own");
   EXPECT_TRUE(node.answer().is_released && node.has_docker);
@@ -202,6 +205,7 @@ TEST(DataDisk, ObeysOnlyAStoredAndNewerOrder) {
   EXPECT_EQ(node.answer(), (DiskAnswer{"vol-own", true, true}));
   node.files.free_disk();
   node.order(5, "");
+  node.wait(3);
   node.restart();
   node.order(4, "vol-own");
   EXPECT_EQ(node.answer(), (DiskAnswer{"", false, false, 5, true}));
