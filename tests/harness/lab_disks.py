@@ -41,7 +41,7 @@ def lose(one: lab.Lab, worker: str) -> None:
 def assert_writers_survive(
     one: swarm.Swarm, writers: writers_app.Writers, *, changes_zone: bool, cuts_power: bool, slowness: int = 1
 ) -> None:
-    """Terminates the only worker. Without a command, both databases must be back in time, with every write."""
+    """Terminates the only worker. Without help, both databases must be back in time, with every write."""
     ((old, node),) = one.nodes("worker").items()
     disk = data_disk(one, old)
     zones = {f"{REGION}{letter}" for letter in "ab"} - {node["zone"]} if changes_zone else {node["zone"]}
@@ -49,6 +49,7 @@ def assert_writers_survive(
     writers.until_written()
     if cuts_power:
         one.run("kill", "-stay", old)
+        one.run("exec", "terrace", "apps", "restart", "-detach", "shop")  # this rollout must follow the disk
     one.run("replace", old)
 
     def details() -> str:

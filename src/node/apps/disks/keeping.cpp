@@ -130,7 +130,7 @@ void DiskPass::follow_node(KeptDisk& disk) {
                 "terrace autorepair replace " + instance, true);
       return;
     }
-    if (!disk.is_protected) return;  // EC2 deletes it, or shows that it has not
+    if (!disk.is_protected && has_data(disk)) return;  // EC2 deletes it, or shows that it has not
   }
   // An instance may only have been missing from its group.
   if (disk.state == DiskState::kWaiting && is_in_service(instance) && !disk.volume.empty()) return go_home(disk);

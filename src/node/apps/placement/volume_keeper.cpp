@@ -127,19 +127,22 @@ Task<Status<>> VolumeKeeper::label_nodes(VolumeUsers users, bool prunes) {
   co_return Status<>();
 }
 
-// An update does no harm to a service whose task waits for a node.
+// An update does no harm to a service whose task waits for a node. A rollout would wait in vain for the node that its
+// disk has left.
 std::vector<const Service*> VolumeKeeper::services_to_hold(const std::set<std::string>& held) const {
   const DockerView& docker = parts_.observed.docker();
-  std::set<std::string> ids;
+  std::set<std::string> ids, waiting;
   for (const Service* service : parts_.observed.updatable_services()) ids.insert(service->id);
   for (const SwarmTask& task : docker.tasks) {
-    if (task.state == TaskState::kPending && task.should_run()) ids.insert(task.service_id);
+    if (task.state == TaskState::kPending && task.should_run()) waiting.insert(task.service_id);
   }
   std::vector<const Service*> services;
   for (const Service& service : docker.services) {
     const AppRecord* record = parts_.observed.record(service.app);
-    if (ids.contains(service.id) && record != nullptr && has_ended(record->phase) && obstacles_.contains(service.app) &&
-        !held.contains(service.app))
+    if (record == nullptr || held.contains(service.app)) continue;
+    const bool waits = waiting.contains(service.id);
+    const bool is_settled = has_ended(record->phase) && obstacles_.contains(service.app);
+    if (is_settled ? waits || ids.contains(service.id) : waits && is_on_moved_disk(view(), ledger(), service))
       services.push_back(&service);
   }
   return services;

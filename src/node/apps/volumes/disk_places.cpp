@@ -56,6 +56,14 @@ bool has_given_disk_away(const VolumeView& view, const Place& place) {
          view.disks->orders.at(place.name).volume.empty();
 }
 
+bool is_on_moved_disk(const VolumeView& view, const VolumeLedger& ledger, const Service& service) {
+  return std::ranges::any_of(ledger.copies, [&](const VolumeCopy& copy) {
+    if (copy.app != service.app || !copy.services.contains(service.name)) return false;
+    const KeptDisk* disk = view.disk_of(copy.place);
+    return disk != nullptr && disk->arrived != 0;
+  });
+}
+
 bool has_followed(const KeptDisk& disk, const VolumeLedger& ledger) {
   return std::ranges::none_of(ledger.copies, [&](const VolumeCopy& copy) { return has_arrived_with(disk, copy); });
 }

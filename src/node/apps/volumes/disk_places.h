@@ -20,6 +20,9 @@ bool awaits_disk(const VolumeView& view, const SwarmNode& node, bool has_copies)
 // Docker may still list the tasks that such a node had.
 bool has_given_disk_away(const VolumeView& view, const Place& place);
 
+// Returns whether a service is placed on a disk that has come from another node.
+bool is_on_moved_disk(const VolumeView& view, const VolumeLedger& ledger, const Service& service);
+
 // Gives the copies on each disk that has arrived to its new node.
 void follow_disks(const VolumeView& view, VolumeLedger& ledger);
 // Returns whether follow_disks() has done that for a disk.

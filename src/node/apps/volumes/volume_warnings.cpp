@@ -58,8 +58,8 @@ void explain_copies(ServiceView& service, const VolumeUser& user, const VolumeVi
       if (!waits || !copy->services.contains(user.name)) continue;
       if (copy->is_lost()) {
         service.why = fmt::format("waiting for {}, which was on {} and is lost", volume, copy->place.name);
-      } else if (view.reach(copy->place).is_away() ||
-                 (view.disks != nullptr && view.disks->is_in_handover(copy->place.name))) {
+      } else if (const KeptDisk* disk = view.disk_of(copy->place);
+                 view.reach(copy->place).is_away() || (disk != nullptr && disk->is_away())) {
         service.why = fmt::format("waiting for the disk of {}, which has {} and goes to another node", copy->place.name,
                                   fmt::join(user.volumes, ", "));
       } else if (!view.reach(copy->place).is_ready()) {
