@@ -150,6 +150,24 @@ void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
   }
 }
 
+// A restore does not follow a disk. A new volume that it has yet to fill must not come back as if it had the data.
+void follow_unfilled_copies(const VolumeView& view, const DataJob& job, VolumeLedger& ledger) {
+  for (size_t i = job.next; job.is_active() && i < job.steps.size(); ++i) {
+    const DataStep& swap = job.steps[i];
+    if (swap.kind != DataStep::kSwap || !view.reach(swap.place).is_away()) continue;
+    for (const DataStep& claim : job.steps) {
+      if (claim.kind != DataStep::kClaim || claim.place != swap.place) continue;
+      for (const std::string& volume : claim.volumes) {
+        VolumeCopy* copy = own_copy(ledger, job.request.app, volume, swap.place);
+        if (copy == nullptr || copy->is_empty || !swap.volumes.contains(volume)) continue;
+        copy->state = CopyState::kLost;
+        copy->is_missing = true;
+        copy->identity = "unfilled";  // which no node reports
+      }
+    }
+  }
+}
+
 // The copy that a volume has moved from is no waste once its successor is lost.
 void keep_predecessors(const std::string& app, VolumeLedger& ledger) {
   for (VolumeCopy& copy : ledger.copies) {
@@ -254,6 +272,7 @@ Obstacles update_ledger(const VolumeView& view, const DataBook* book, VolumeLedg
   if (book == nullptr) return obstacles;
   for (const auto& [app, record] : view.records) apps.insert(app);
   for (const DataJob& job : book->jobs) {
+    follow_unfilled_copies(view, job, ledger);
     if (job.holds) apps.erase(job.request.app);
   }
   for (const std::string& app : apps) {
