@@ -12,6 +12,7 @@
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/deploy/half_restored.h"
 #include "node/apps/deploy/lock_ports.h"
+#include "node/apps/volumes/disk_places.h"
 #include "node/apps/volumes/holds.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/rollout.h"
@@ -230,8 +231,11 @@ void ModelLeader::hold_services() {
   label_nodes(users, true);
   for (const docker::Service& service : swarm_.docker.services) {
     const DataJob* job = node::active_job(book, service.app);
-    if (!obstacles_.contains(service.app) || !view().is_settled(service.app) || (job != nullptr && job->holds))
-      continue;
+    if (job != nullptr && job->holds) continue;
+    const bool waits = std::cmp_less(
+        std::ranges::count(swarm_.docker.tasks, service.id, &docker::SwarmTask::service_id), service.replicas);
+    const bool is_settled = obstacles_.contains(service.app) && view().is_settled(service.app);
+    if (!is_settled && !(waits && node::is_on_moved_disk(view(), ledger, service))) continue;
     if (const auto spec = node::held_spec(swarm_.docker, ledger, service)) swarm_.put_service(*spec);
   }
 }
