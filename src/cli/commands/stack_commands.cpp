@@ -68,7 +68,7 @@ int plan_stacks(Context& context, const RunFlags& flags, const Arguments& names)
   run.plan("OperationTypePlan");
   int code = run.show_plans(Listing::kFull);
   if (code == 0 && !run.show_node_changes()) code = 1;
-  if (code == 0) run.show_disk_growth();
+  if (code == 0 && run.has_changes()) run.show_disk_growth();
   if (code == 0 && !flags.out.empty() && !run.save(names)) code = 1;
   if (code == 0 && !run.show_data_loss()) code = 1;
   if (!flags.html.empty() && !run.write_page(flags.html)) code = 1;

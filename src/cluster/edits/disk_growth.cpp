@@ -37,13 +37,17 @@ uint64_t data_gib_of(const lang::Value& launch_template) {
   return static_cast<uint64_t>(disk_sizes_of(launch_template)[kDataDevice]);
 }
 
+bool has_data_device(const TaggedVolume& volume) {
+  return "/dev/" + volume.device == kDataDevice;
+}
+
 // Returns the instance whose data disk the volume is or was last, or an empty string.
 std::string owner_of_data_disk(const TaggedVolume& volume, const DiskBook& book, const std::vector<Group>& groups) {
   for (const KeptDisk& disk : book.disks) {
     if (disk.volume == volume.id && disk.spare.empty()) return disk.has_copies() ? disk.place.name : "";
   }
   const KeptDisk* recorded = book.disk_of(Place(volume.instance));
-  if ((recorded != nullptr && recorded->spare.empty()) || "/dev/" + volume.device != kDataDevice) return {};
+  if ((recorded != nullptr && recorded->spare.empty()) || !has_data_device(volume)) return {};
   const auto has_it = [&](const Node& node) {
     return node.id == volume.instance && !node.lifecycle.starts_with("Terminat");
   };
@@ -91,8 +95,10 @@ Result<std::vector<DiskGrowth>> find_small_disks(const Cluster& cluster, const D
   });
   if (small.empty()) return found;
   const DiskBook book = TRY(read_disk_book(cluster));
-  const std::vector<Group> groups =
-      TRY(cluster.call("Reading the cluster's node groups", read_groups(cluster.aws(), cluster.values.name)));
+  std::vector<Group> groups;
+  // The other disks of a node have the same tags, and are usually smaller.
+  if (std::ranges::any_of(small, has_data_device))
+    groups = TRY(cluster.call("Reading the cluster's node groups", read_groups(cluster.aws(), cluster.values.name)));
   for (const TaggedVolume& volume : small) {
     if (std::string instance = owner_of_data_disk(volume, book, groups); !instance.empty())
       found.push_back({volume.id, std::move(instance), volume.gib, sizes.at(volume.role)});

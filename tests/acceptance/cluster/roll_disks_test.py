@@ -142,7 +142,7 @@ class Growth(DiskCase):
 
         self.assertIn("has 150 GiB now", self.terrace("up", "-auto-approve", "-roll", "-only", "worker"))
         self.assertEqual((self.sizes(), self.outdated(), list(self.workers())), ([16, 12, 150], [], [self.worker]))
-        self.assertNotIn("GiB", self.terrace("plan", "-detailed-exitcode", "-only", "worker"))
+        self.assertNotIn("GiB", self.terrace("up", "-only", "worker"))
 
         self.cluster.set("worker_disk_gib", "{ data = 120 }")
         self.assertIn("terrace roll worker", self.terrace("up", "-auto-approve", "-only", "worker"))
