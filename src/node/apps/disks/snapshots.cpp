@@ -32,6 +32,15 @@ std::vector<const EbsSnapshot*> snapshots_of(const DiskFacts& facts, const KeptD
   return found;
 }
 
+// An earlier snapshot would undo the restore, or even have half of it.
+bool was_restored_since(const DiskView& view, const Place& place, int64_t time) {
+  return std::ranges::any_of(view.jobs.jobs, [&](const DataJob& job) {
+    const auto is_there = [&](const VolumeCopy& copy) { return copy.app == job.request.app && copy.place == place; };
+    return !job.is_active() && job.has_replaced && job.since > time &&
+           std::ranges::any_of(view.ledger.copies, is_there);
+  });
+}
+
 }  // namespace
 
 // Soon after an attachment, "available" may be an answer from before it.
@@ -67,8 +76,9 @@ void DiskPass::keep_snapshots(KeptDisk& disk) {
   if (interval == 0 || volume_of(disk.volume) == nullptr) return;
   if (disk.state == DiskState::kWaiting) (void)last_snapshot(disk);
   if (disk.state != DiskState::kKept || !has_data(disk)) return;
-  const int64_t age = now_ - (complete.empty() ? 0 : complete.front()->time);
-  if (age >= interval && snapshots_of(view_.facts, disk, EbsSnapshot::kPending).empty())
+  const int64_t newest = complete.empty() ? 0 : complete.front()->time;
+  const bool is_due = now_ - newest >= interval || was_restored_since(view_, disk.place, newest);
+  if (is_due && snapshots_of(view_.facts, disk, EbsSnapshot::kPending).empty())
     call({.kind = DiskCall::kSnapshot, .volume = disk.volume, .token = kRegularReason}, kSnapshotRetrySeconds);
 }
 
