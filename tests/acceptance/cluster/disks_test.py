@@ -112,6 +112,14 @@ class Disks(Reports, cluster.AppliedCase):
         self.terrace("up", *CONSENT, "-only", "worker")
         self.assertEqual(self.asked(), [("give-up", self.worker)])
 
+    def test_a_replaced_node_keeps_its_disk(self) -> None:
+        self.keep()
+        said = self.terrace("autorepair", "replace", "-auto-approve", self.worker)
+        self.assertIn("stay on their disks", said)
+        self.assertNotIn("Its disks are deleted", said)
+        self.assertNotIn(self.worker, self.nodes("worker"))
+        self.assertEqual(self.asked(), [])
+
     def test_down_deletes_only_what_is_certainly_its_own(self) -> None:
         waiting, superseded = self.new_volume(), self.new_volume()
         self.keep(
