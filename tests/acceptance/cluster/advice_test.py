@@ -1,5 +1,6 @@
 """Each command that `status` prints fixes its problem, or shows the cause. advice_labs.py has those that need nodes."""
 
+import hashlib
 import json
 import re
 import time
@@ -68,6 +69,21 @@ class Following(Reports, cluster.AppliedCase):
         self.edit("status", lambda report: report.update(members=[*report["members"], learner], alarms=["NOSPACE"]))
         self.assertIn("i-gone", self.advice.run("etcd_member_unhealthy", "terrace etcd members"))
         self.assertIn("NOSPACE", self.advice.run("etcd_alarm", "terrace etcd status"))
+
+    def test_etcd_without_its_members(self) -> None:
+        snapshot = "etcd/snapshots/2020-01-02T03-04-05Z.db"
+        self.s3.put_object(Bucket=BUCKET, Key=snapshot, Body=b"keys" + hashlib.sha256(b"keys").digest())
+        self.etcd = ["i-gone"]
+        self.report(age=600)
+        marker = {"version": 1, "state": "formed", "token": "t", "cluster_id": "1", "generation": 2, "seed": "i-gone"}
+        self.put("cluster", marker)
+        restore = {"generation": 2, "time": int(time.time()), "instance": "i-gone", "snapshot": snapshot}
+        record = {"version": 1, "terminated": self.etcd, "removed": [], "restores": [restore]}
+        self.put("recovery", record | {"wait": {"generation": 2, "hold": "no_snapshot", "names": [snapshot]}})
+        self.assertIn("gone back", self.advice.run("etcd_restored", "terrace events"))
+        self.assertIn("2020-01-02", self.advice.run("etcd_data_lost", "terrace etcd snapshots"))
+        self.put("recovery", record | {"wait": {"generation": 2, "hold": "too_soon"}})
+        self.advice.fixes("etcd_data_lost", "terrace etcd restore")
 
     def test_workers_without_a_swarm(self) -> None:
         self.edit("machines", lambda registry: registry["machines"][-1].update(metadata={}))
