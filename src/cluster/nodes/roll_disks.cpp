@@ -148,9 +148,14 @@ Result<RollStep> RollDisks::before(RollStep step, Losses& losses) {
   if (step.kind != RollStep::Kind::kReplace) return step;
   for (const std::string& id : step.instances) {
     const Node& node = node_of(id);
+    const AppsReport* report = recent_report();
+    if (losses.moved.contains(id) && report != nullptr && report->data && !report->data->has_backups)
+      return refuse("The volumes of " + id + " can no longer be copied",
+                    "Backups were turned off after the roll began. The node was not terminated. To let its disk "
+                    "follow, run the same command with -max-surge=0.");
     // A job on a dead node would wait for this command.
     if (hands_over(id) || (follows(id) && !is_down(parts_.view, node))) {
-      if (const DataJobReport* job = active_job_on(recent_report(), id)) return disk_wait(job->doing, true);
+      if (const DataJobReport* job = active_job_on(report, id)) return disk_wait(job->doing, true);
     }
     if (!hands_over(id)) continue;
     if (const Node* successor = successor_of(parts_.view, parts_.book, node)) return begin_handover(node, *successor);

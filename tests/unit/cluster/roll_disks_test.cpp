@@ -51,6 +51,7 @@ class DiskWorld final : public World {
   uint64_t bytes = kMaxCopiedBytes + 1;
   bool has_backups = true;
   bool has_failed_move = false;  // and each further one fails
+  bool ends_backups = false;     // at the next launch
   bool refuses = false;
   bool new_nodes_run_tasks = true;
   std::string full_zone;
@@ -169,6 +170,7 @@ class DiskWorld final : public World {
       return;
     }
     failures.clear();
+    has_backups = has_backups && !ends_backups;
     Node node{.id = fmt::format("i-{}", ++launched_), .role = "worker", .lifecycle = "InService", .healthy = true};
     node.zone = node.subnet_id = std::ranges::min(
         zones, {}, [&](const std::string& zone) { return std::ranges::count(group.nodes, zone, &Node::zone); });
@@ -346,6 +348,14 @@ TEST(RollDisks, ANodeStaysIfItsVolumesCanNeitherBeHandedOverNorCopied) {
   EXPECT_EQ(roll_in(refusing), "");
   EXPECT_EQ(refusing.place_of("app1"), "i-2");
   expect_usual_group(refusing);
+}
+
+TEST(RollDisks, SaysAtOnceThatBackupsHaveEndedSinceItsPlan) {
+  DiskWorld world;
+  world.bytes = 1;
+  world.ends_backups = true;
+  EXPECT_EQ(roll_in(world), "The volumes of i-1 can no longer be copied");
+  EXPECT_EQ(world.log, Lines());
 }
 
 TEST(RollDisks, NarrowsNoGroupThatRebalances) {
