@@ -29,7 +29,8 @@ class DiskWorld final : public World {
     has_faults = false;
     options.consent.auto_approve = true;
     options.timeout = seconds(120);
-    group = {.name = "worker", .role = options.role = "worker", .desired = workers, .max = workers};
+    group.name = group.role = options.role = "worker";
+    group.desired = group.max = workers;
     group.template_version = "1";
     group.suspended = {"AZRebalance"};
     group.subnets = kAllSubnets;
@@ -65,7 +66,10 @@ class DiskWorld final : public World {
   }
 
   RollFacts facts() const {
-    RollFacts facts{.group = group, .apps = report_, .disks = book};
+    RollFacts facts;
+    facts.group = group;
+    facts.apps = report_;
+    facts.disks = book;
     facts.reports.now_s = facts.reports.etcd_stored_s = now_s();
     facts.reports.etcd.emplace().time = rfc3339(clock.wall());
     for (const Node& node : group.nodes) {
@@ -125,7 +129,8 @@ class DiskWorld final : public World {
   }
 
   void publish() {
-    report_ = {.time = rfc3339(clock.wall())};
+    report_ = AppsReport();
+    report_.time = rfc3339(clock.wall());
     report_.volumes.emplace();
     report_.data.emplace().has_backups = has_backups;
     report_.data->jobs = jobs_;
@@ -171,7 +176,11 @@ class DiskWorld final : public World {
     }
     failures.clear();
     has_backups = has_backups && !ends_backups;
-    Node node{.id = fmt::format("i-{}", ++launched_), .role = "worker", .lifecycle = "InService", .healthy = true};
+    Node node;
+    node.id = fmt::format("i-{}", ++launched_);
+    node.role = "worker";
+    node.lifecycle = "InService";
+    node.healthy = true;
     node.zone = node.subnet_id = std::ranges::min(
         zones, {}, [&](const std::string& zone) { return std::ranges::count(group.nodes, zone, &Node::zone); });
     node.template_version = group.template_version;
