@@ -7,6 +7,7 @@ import time
 import unittest
 from typing import Any
 
+import advice
 import cluster
 import faults_test
 import world
@@ -240,7 +241,8 @@ class Disks(Reports, cluster.AppliedCase):
             for each in "has shop_data", "All writes since 2023-11-14T22:13:20Z", "Waiting for it loses nothing":
                 self.assertIn(each, said)
         self.book(self.disk(state="lost"))
-        said = words(self.terrace(*RECOVER, self.worker, expect=1))
+        # "yes" is not the cluster's name.
+        said = advice.in_directory(self.terrace).run("disk_lost", "terrace apps volumes recover", expect=1)
         self.assertIn("no complete snapshot. All data of its volumes is lost", said)
         self.report(age=600)
         self.assertIn("The only etcd node is down", words(self.terrace(*RECOVER, *CONSENT, self.worker, expect=1)))
