@@ -143,7 +143,7 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_service_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "opens a port for 80 to the whole VPC"},
       {web_service_with("ports: ['127.0.0.1:81:80']"), "opens port 81 to the whole VPC"},
       {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"),
-       "while that node is down: data, web-b-cf3d17."},
+       "while no node has that disk: data, web-b-cf3d17."},
       {web_service_with("volumes: [/b], scale: 2"), "terrace.colocate"},
       {web_service_with("volumes: [/b], deploy: {mode: global}"), "not backed up"},
       {web_service_with("deploy: {labels: {terrace.colocate: true}}"), "has no effect"},

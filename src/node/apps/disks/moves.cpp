@@ -22,7 +22,7 @@ struct MoveStepRules {
 constexpr std::array kMoveSteps = {
     MoveStepRules{0, ""},
     MoveStepRules{0, "EC2 to detach it from {2}"},
-    MoveStepRules{0, "a snapshot, to go to {0} in {1}"},
+    MoveStepRules{0, "a snapshot, to reach {1}"},
     MoveStepRules{600, "a volume from its snapshot in {1}"},
     MoveStepRules{600, "{0} to release its own disk"},
     MoveStepRules{900, "{2} to release it"},
