@@ -56,7 +56,7 @@ Task<std::optional<RestorePlan>> Recovery::plan(const View* view) {
       EtcdRecovery record = before;
       confirm_restores(*view, record);
       wait = co_await examine(view, &record);
-      // Nodes that disagree do not overwrite each other in turn.
+      // Nodes that disagree do not keep overwriting each other.
       if (wait != wait_ || record.terminated != before.terminated || record.wait.generation != wait.generation)
         record.wait = wait;
       Status<> written;

@@ -70,6 +70,14 @@ class Judge {
     latest_[{volume, mark.line}] = mark.write;
     replaced_.erase({volume, mark.line});
   }
+  // A restore acknowledges its files once a leader has stored that it has replaced them.
+  void note_swap(const std::string& volume, Mark mark, bool is_stored) {
+    unacknowledged_.erase(volume);
+    if (!is_stored) unacknowledged_[volume] = mark;
+  }
+  bool is_acknowledged(const std::string& volume, Mark mark) const {
+    return !unacknowledged_.contains(volume) || unacknowledged_.at(volume) != mark;
+  }
   bool is_latest(const std::string& volume, Mark mark) {
     return mark.line != 0 && !replaced_.contains({volume, mark.line}) && latest_[{volume, mark.line}] == mark.write;
   }
@@ -80,6 +88,7 @@ class Judge {
   std::map<std::string, std::set<int>> lines_;
   std::map<std::pair<std::string, int>, int> latest_;
   std::set<std::string> may_be_stale_;
+  Files unacknowledged_;
   std::set<std::string> given_up_;                  // and not restored since
   std::set<std::pair<std::string, int>> replaced_;  // the lines that a restore has ended
 };

@@ -74,7 +74,7 @@ void ModelEc2::terminate(const std::string& instance, bool has_hook, bool shrink
   if (machine.phase > Machine::kInHook || (machine.phase == Machine::kInHook && has_hook)) return;
   scenario_.say(instance + (has_hook ? " gets notice" : " dies"));
   const Volume& disk = volumes.at(machine.disk);
-  const bool was_denied = swarm_.now < denied_until_ + kKeepSeconds &&
+  const bool was_denied = swarm_.now < std::max(denied_until_, disk.refused) + kKeepSeconds &&
                           (disk.is_deleted_on_termination || disk.kept > denied_since_ - kKeepSeconds);
   machine.is_forfeited = machine.is_forfeited || was_denied || swarm_.now < machine.given_up;
   machine.is_replaced = machine.is_replaced || shrinks;
@@ -104,6 +104,7 @@ void ModelEc2::free_volumes(const std::string& instance) {
     volume.exists = !volume.is_deleted_on_termination;
     set_free(volume);
     if (volume.exists) continue;
+    volume.may_stay = !volume.identity.empty();  // so Docker's disk may, if only that was kept
     std::vector<const Files*> others;
     for (const auto& [other_id, other] : volumes) {
       if (other.exists) others.push_back(&files_of(other));
@@ -179,7 +180,7 @@ void ModelEc2::suffer_outage() {
   if (!volume.exists || volume.identity.empty() || volume.state == EbsVolume::kError) return;
   scenario_.say(id + " breaks");
   if (!volume.user.empty()) unmount(std::string(volume.user));
-  judge_.waive(volume.identity, volume.files);
+  if (!volume.is_copy) judge_.waive(volume.identity, volume.files);  // no node has had a copy yet
   volume.state = EbsVolume::kError;
   volume.may_stay = true;
 }
@@ -267,6 +268,10 @@ Task<Result<std::string>> ModelEc2::call(DiskCall call) {
   const bool fails = is_unlucky();
   Result<std::string> result = fail_with(Error::kDenied, "UnauthorizedOperation");
   if (swarm_.now >= denied_until_ && (!fails || scenario_.draw() < 0.5)) result = apply(call);
+  if (call.kind == DiskCall::kKeep && !result.ok()) {
+    int64_t& refused = volumes.at(call.volume).refused;
+    if (swarm_.now < std::max(denied_until_, refused) + kKeepSeconds) refused = swarm_.now;
+  }
   if (scenario_.traces())
     scenario_.say(fmt::format("  EC2: {} {} {}{} {}{}", kVerbs.at(call.kind), call.volume, call.instance, call.snapshot,
                               result.ok() ? *result : "without effect", fails ? ", and an error" : ""));

@@ -45,6 +45,7 @@ class ModelEc2 final : public node::DiskCloud, public node::ClusterGroups {
     std::string user = {};      // the instance that has mounted it
     int64_t until = 0;          // the end of a passing state, or when terrace has deleted it
     int64_t kept = 0;           // when DeleteOnTermination was turned off
+    int64_t refused = 0;        // the last failure to keep it, of a series that began with a denial
     int64_t snapshotted = 0;
     bool is_copy = false;
     bool may_stay = false;  // only an operator can tell whether it is needed

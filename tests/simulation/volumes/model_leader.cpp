@@ -271,6 +271,7 @@ ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {
     if (step.kind != DataStep::kSwap) continue;
     const RestoredCopy& copy = *std::ranges::find(step.copies, volume, &RestoredCopy::name);
     replace_files(copy, mark);
+    judge_.note_swap(volume, mark, !is_new_);
     // A step whose end no leader has stored is taken again.
     if (!is_new_) requests_judge_.swap(job.request.app, copy.source + " " + copy.snapshot);
   }

@@ -65,6 +65,11 @@ void DiskPass::protect(KeptDisk& disk) {
            book_.unkept.contains(disk.place.name) ? kDeniedRetrySeconds : kKeepRetrySeconds);
   }
   if (!is_shown) return;
+  // A successor that gets its own disk back must take no volume while it may still have the other.
+  const std::string& node = disk.place.name;
+  if (!disk.is_protected && book_.orders.contains(node) && is_in_service(node) &&
+      !(has_obeyed(node) && answer_of(node)->mounted == disk.volume))
+    return;
   book_.unkept.erase(disk.place.name);
   if (!std::exchange(disk.is_protected, true) && taken_.contains(disk.place))
     note(disk, "kept", fmt::format("The data disk {} now outlives {}.", disk.volume, disk.place.name));
@@ -109,6 +114,7 @@ void DiskPass::follow_volume(KeptDisk& disk) {
     const std::string fate =
         fmt::format("EC2 {} the disk {}", is_broken ? "reports an error of" : "no longer has", disk.volume);
     if (disk.state == DiskState::kMoving) abandon_move(disk, fate, false);
+    split_off(disk, std::exchange(disk.spare, {}), DiskState::kSuperseded);
     enter(disk, DiskState::kLost, fate + ".");
   } else if (is_missing) {
     enter(disk, DiskState::kDeleted, fmt::format("The disk {} is deleted.", disk.volume));
@@ -168,8 +174,11 @@ void DiskPass::retire(KeptDisk& disk, const std::string& why) {
 // While its node runs, the entry keeps new volumes away from there.
 void DiskPass::follow_loss(KeptDisk& disk) {
   const bool exists = volume_of(disk.volume) != nullptr;
+  // A node that waits for this disk is left without one, and auto-repair can replace it.
+  if (const auto given = book_.orders.find(disk.place.name); given != book_.orders.end() && given->second.volume == disk.volume &&
+      answer_of(disk.place.name) != nullptr && answer_of(disk.place.name)->mounted.empty())
+    order(disk.place.name, "");
   if ((!has_data(disk) || now_ < disk.given_up) && !is_in_service(disk.place.name)) {
-    split_off(disk, std::exchange(disk.spare, {}), DiskState::kSuperseded);
     return enter(disk, exists ? DiskState::kSuperseded : DiskState::kDeleted,
                  fmt::format("No volume waits for the lost disk {} any more.", disk.volume));
   }

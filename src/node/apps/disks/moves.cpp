@@ -219,8 +219,7 @@ void DiskPass::arrive(KeptDisk& disk, const VolumeInventory& inventory) {
            (copy.identity.empty() || inventory.at(copy.name).identity == copy.identity);
   });
   split_off(disk, std::exchange(disk.spare, {}), is_whole ? DiskState::kRetiring : DiskState::kSuperseded);
-  if (KeptDisk* own = move.own.empty() ? nullptr : recorded(move.own); own != nullptr && own->has_copies())
-    retire(*own, "its node has got another");
+  if (KeptDisk* own = disk_in(move.successor)) retire(*own, "its node has got another");
   if (!move.copy.empty()) {
     split_off(disk, disk.volume, DiskState::kRetiring);
     disk.volume = move.copy;
@@ -243,7 +242,10 @@ bool DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_
   const auto given = book_.orders.find(move.successor);
   if (given != book_.orders.end() && !target.empty() && given->second.volume == target) {
     order(move.successor, move.own);
-    if (KeptDisk* own = move.own.empty() ? nullptr : recorded(move.own)) own->arrived = now_;
+    if (KeptDisk* own = move.own.empty() ? nullptr : recorded(move.own)) {
+      own->arrived = now_;
+      own->is_protected = false;
+    }
   }
   split_off(disk, move.copy, DiskState::kRetiring);
   if (blames_successor) disk.avoided[move.successor] = now_;

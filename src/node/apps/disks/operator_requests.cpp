@@ -51,6 +51,7 @@ Status<> DiskPass::hand_over(const DiskRequest& request) {
   const DiskAnswer* answer = answer_of(instance);
   if (answer == nullptr || disk->former != Place() || has_job(disk->place) || has_run(instance))
     return fail_with(Error::kConflict, instance + (answer == nullptr ? " does not respond." : " has a job or a run."));
+  if (!disk->is_protected) return fail_with(Error::kConflict, "The disk of " + instance + " is not kept yet.");
   if (answer->mounted != disk->volume || !answer->has_volumes || !answer->is_btrfs)
     return Failure{instance + " does not have its volumes on a data disk with btrfs."};
   if (listed(successor) == nullptr || listed(successor)->zone != disk->zone)
@@ -80,6 +81,8 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
     if (request.time <= disk->since)
       return {true, fmt::format("No node can mount the snapshot {}.", disk->snapshot.id)};
   }
+  if (disk->arrived > request.time)
+    return {true, fmt::format("{} has got its disk after the request. That disk goes to another node.", request.instance)};
   if (now_ - request.time >= 2 * kDiskRequestSeconds) return {true, request.instance + " was not terminated."};
   if (disk->state == DiskState::kKept && !is_gone(request.instance)) return {};
   if (is_in_service(request.instance)) return {};

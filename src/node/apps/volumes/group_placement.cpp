@@ -215,10 +215,15 @@ class GroupPlacement {
   }
 
   Failure<Obstacle> excluded(const VolumeCopy& copy, const VolumeUsers& users) const {
-    const Result<Place, Obstacle> other = new_node(users, {});
+    Places taken;  // a move does not replace another replica's copy
+    for (const VolumeCopy* each : copies_of(ledger_, app_, copy.name)) {
+      if (each->is_live() && each->place != copy.place) taken.push_back(each->place);
+    }
+    const Result<Place, Obstacle> other = new_node(users, taken);
     const std::string why = fmt::format("the constraints of {} exclude {}, which has {}",
                                         fmt::join(names_of(users), ", "), copy.place.name, copy.name);
-    return conflict(why, other.ok() ? command_for(copy, *other) : "");
+    if (other.ok()) return conflict(why, command_for(copy, *other));
+    return conflict(why + ", and " + other.error().why, "");
   }
 
   // Returns a node on which the group had its bind mounts, or else one on which other services have them.
