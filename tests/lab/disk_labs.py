@@ -19,7 +19,7 @@ class Surviving(BackupCase):
         lab_disks.assert_writers_survive(self.swarm, self.writers, changes_zone=True, cuts_power=False)
 
         self.assertTrue(lab_disks.listed(self.swarm)["Snapshots"])
-        self.terrace("down", "-auto-approve", "-force", "-allow-data-loss", "all")
+        self.terrace("down", "-auto-approve", "-force", "all")
         until("the nodes have ended", lambda: not self.swarm.all_nodes())
         self.assertEqual(lab_disks.listed(self.swarm), {"Volumes": [], "Snapshots": []})
         until("the lab has deleted their data", lambda: not any((self.swarm.directory / "disks").iterdir()))

@@ -37,6 +37,7 @@ OTHERS = {
     "apps remove": "the swarm leader puts requests in order",
     "apps restore": "the same as apps remove",
     "apps volumes delete": "the same as apps remove",
+    "apps volumes recover": "the same as apps remove",
     "apps import": "the same as apps remove",
     "apps copy": "the same as apps remove",
     "apps scale": "the same as apps remove",

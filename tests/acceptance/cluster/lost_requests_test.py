@@ -13,7 +13,7 @@ import world
 
 READS = re.compile("GET|HEAD|Get|List|Describe")
 # What makes the cluster act, unlike a version or a notification.
-REQUESTS = re.compile(r"/etcd/(apps/(wanted|jobs|runs)/|(updates|backup)[\w/-]*\.json)|(Put|Delete)Parameter")
+REQUESTS = re.compile(r"/etcd/(apps/(wanted|jobs|runs)/|(updates|backup|apps/disk-)[\w/-]*\.json)|(Put|Delete)Parameter")
 WAITING = [
     "apps deploy shop",
     "apps rollback shop VERSION",
@@ -24,6 +24,7 @@ WAITING = [
     "apps backup shop",
     "apps cancel shop 0123abcd",
     "apps volumes delete -auto-approve -allow-data-loss shop_old",
+    "apps volumes recover -auto-approve -allow-data-loss i-0123456789abcdef0",
     "apps secret set shop key",
     "updates hold",
     "updates resume",
@@ -75,6 +76,9 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
         report = {"time": reports.ago(0), "applications": [shop], "data": {"backups": True, "volumes": [old]}}
         report["requests"] = [{"app": "shop", "id": "0123abcd", "type": "run", "kind": "run"}]
         self.put("apps/status", report)
+        disk = {"volume": "vol-1", "instance": "i-0123456789abcdef0", "role": "worker", "state": "lost"}
+        self.put("apps/disks", {"version": 1, "disks": [disk]})
+        self.put("apps/disk-requests", {"version": 1, "requests": []})
         self.put("status", {"time": reports.ago(0), "cluster_id": "1", "leader": "1", "members": [], "updates": {}})
         return str(wanted["version"])
 

@@ -49,11 +49,12 @@ class LoggingEngine(apps_engine.Engine):
     """Sends a line of each run to the log group that its service names."""
 
     write_logs = None
+    worker = None
 
     def node(self, role, availability):
         node = super().node(role, availability)
         if role == "worker":
-            node["Spec"]["Labels"] |= {"instance": "i-worker", "role": "worker"}
+            node["Spec"]["Labels"] |= {"instance": self.worker, "role": "worker"}
         return node
 
     def change_service(self, full_name, stack, service, compose, known):
@@ -86,6 +87,8 @@ class Jobs(unittest.TestCase):
         cls.addClassCleanup(cls.node.close)
         cls.engine = cls.enterClassContext(contextlib.closing(LoggingEngine(cls.node.root, address)))
         cls.engine.write_logs = cls.write_logs
+        cls.account.make_group("worker", 1)  # a volume waits for a node that its group lists
+        (cls.engine.worker,) = cls.account.instances("worker")
         cls.node.start(path=f"{cls.engine.path}:{os.environ['PATH']}")
         until("the swarm leader publishes", lambda: cls.account.object("etcd/apps/status.json"), 90)
 

@@ -39,8 +39,8 @@ class DiskJudge {
       const auto has_it = [&](const Files* other) {
         return other->contains(each.first) && other->at(each.first) == each.second;
       };
-      if (judge_.is_latest(name, mark) && judge_.is_acknowledged(name, mark) && !waived_.contains({name, mark.line, mark.write}) &&
-          std::ranges::none_of(others, has_it))
+      if (judge_.is_latest(name, mark) && judge_.is_acknowledged(name, mark) &&
+          !waived_.contains({name, mark.line, mark.write}) && std::ranges::none_of(others, has_it))
         scenario_.violated(how + ", with the last write to " + name);
     }
   }

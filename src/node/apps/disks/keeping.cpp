@@ -175,8 +175,9 @@ void DiskPass::retire(KeptDisk& disk, const std::string& why) {
 void DiskPass::follow_loss(KeptDisk& disk) {
   const bool exists = volume_of(disk.volume) != nullptr;
   // A node that waits for this disk is left without one, and auto-repair can replace it.
-  if (const auto given = book_.orders.find(disk.place.name); given != book_.orders.end() && given->second.volume == disk.volume &&
-      answer_of(disk.place.name) != nullptr && answer_of(disk.place.name)->mounted.empty())
+  if (const auto given = book_.orders.find(disk.place.name);
+      given != book_.orders.end() && given->second.volume == disk.volume && answer_of(disk.place.name) != nullptr &&
+      answer_of(disk.place.name)->mounted.empty())
     order(disk.place.name, "");
   if ((!has_data(disk) || now_ < disk.given_up) && !is_in_service(disk.place.name)) {
     return enter(disk, exists ? DiskState::kSuperseded : DiskState::kDeleted,

@@ -82,7 +82,8 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
       return {true, fmt::format("No node can mount the snapshot {}.", disk->snapshot.id)};
   }
   if (disk->arrived > request.time)
-    return {true, fmt::format("{} has got its disk after the request. That disk goes to another node.", request.instance)};
+    return {true,
+            fmt::format("{} has got its disk after the request. That disk goes to another node.", request.instance)};
   if (now_ - request.time >= 2 * kDiskRequestSeconds) return {true, request.instance + " was not terminated."};
   if (disk->state == DiskState::kKept && !is_gone(request.instance)) return {};
   if (is_in_service(request.instance)) return {};
