@@ -150,6 +150,15 @@ Flags& Flags::boolean(std::string name, std::optional<bool>* target, std::string
               [target](const std::string& value) { return (*target = parse_boolean(value)).has_value(); }});
 }
 
+Flags& Flags::boolean_or_names(std::string name, bool* target, std::set<std::string>* names, std::string help) {
+  return add({std::move(name), true, "", std::move(help), [target, names](const std::string& value) {
+                *target = value != "false";
+                if (value == "true" || value == "false") return true;
+                for (const auto& each : split(value, ',')) names->emplace(each);
+                return !value.empty() && !names->contains("");
+              }});
+}
+
 Flags& Flags::text(std::string name, std::string* target, std::string value, std::string help) {
   return add({std::move(name), false, std::move(value), std::move(help), [target](const std::string& given) {
                 *target = given;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,8 @@ class Flags {
   Flags& boolean(std::string name, std::optional<bool>* target, std::string help);
   Flags& text(std::string name, std::string* target, std::string value, std::string help);
   Flags& list(std::string name, std::vector<std::string>* target, std::string value, std::string help);
+  // A boolean that also takes names, as in -name=A,B. They turn it on.
+  Flags& boolean_or_names(std::string name, bool* target, std::set<std::string>* names, std::string help);
   Flags& integer(std::string name, int* target, std::string value, std::string help);
   Flags& duration(std::string name, Duration* target, std::string value, std::string help);
   // Called in the order of the command line.

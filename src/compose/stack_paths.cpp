@@ -55,11 +55,26 @@ bool has_path(const std::string& folder, const std::string& path) {
   return folder == path || is_below(path, folder) || (RE2::FullMatch(folder, kUpwards) && !is_below(path, ".."));
 }
 
+struct PathMount {
+  std::string service;
+  std::string target;
+  bool is_read_only;
+};
+
 class PathTranslator {
  public:
   PathTranslator(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget)
       : project_(project), read_(read), local_(*options.local), earlier_(options.earlier), budget_(budget) {
     find_known_volumes();
+    for (const auto& [key, volume] : object_at(project_.document, "volumes").items()) volume_keys_.insert(key);
+    volume_keys_.insert(earlier_.volumes.begin(), earlier_.volumes.end());
+    for (const auto& [name, service] : project_.document["services"].items()) {
+      for (const Json& mount : list_at(service, "volumes")) {
+        if (mounts_project_path(mount))
+          mounts_[text_at(mount, "source")].push_back(
+              {name, clean_path(text_at(mount, "target")), flag_at(mount, "read_only")});
+      }
+    }
   }
 
   void translate(const std::string& name, Json& service) {
@@ -168,7 +183,7 @@ class PathTranslator {
     if (has_files || (is_requested && found.kind == Kind::kFolder)) return ship(mount, found, service);
     if (was_shipped)
       refuse(path, "was shipped, and now has no file to ship",
-             fmt::format("For data that {} writes, {}. Otherwise {}.", name_, volume_advice(mount, Kind::kFolder),
+             fmt::format("For data that {} writes, {}. Otherwise {}.", name_, volume_advice(path, Kind::kFolder),
                          found.ignored.empty()
                              ? "put its files back, or remove the mount"
                              : fmt::format("add -upload={}, because git ignores its files", shown_path(path))));
@@ -184,14 +199,49 @@ class PathTranslator {
     mount_volume(mount, service);
   }
 
-  // A volume over the folder of a single file would hide the image's other files there.
-  std::string volume_advice(const Json& mount, Kind kind) const {
+  // Returns the key that the advice gives a path's volume. No other path or volume has it.
+  const std::string& advised_key(const std::string& path) {
     static const RE2 kOthers("[^a-z0-9]+");
-    const std::string target = kind == Kind::kFile ? "/data" : clean_path(text_at(mount, "target"));
-    std::string key = ascii_lower(name_ + "-" + last_name(target));
-    RE2::GlobalReplace(&key, kOthers, "-");
-    return fmt::format(R"({0}mount a named volume, as in "{1}:{2}", and add {1} under the top-level "volumes")",
-                       kind == Kind::kFile ? "give the file a folder of its own, " : "", key, target);
+    std::string& key = advised_keys_[path];
+    if (!key.empty()) return key;
+    std::string name = ascii_lower(last_name(path));
+    RE2::GlobalReplace(&name, kOthers, "-");
+    name.erase(0, name.find_first_not_of('-'));
+    if (name.size() < 2) name = "data";  // one letter would be a drive
+    key = name;
+    while (!volume_keys_.insert(key).second) key = fmt::format("{}-{}", name, ++name_counts_[name] + 1);
+    return key;
+  }
+
+  // All services that mount the path get one volume, also those that only read. A volume over the folder of a single
+  // file would hide the image's other files there.
+  std::string volume_advice(const std::string& path, Kind kind) {
+    const std::string& key = advised_key(path);
+    const std::vector<PathMount>& mounts = mounts_.at(path);
+    std::vector<std::string> edits;
+    for (const PathMount& each : mounts)
+      edits.push_back(fmt::format(R"("{}:{}{}"{})", key, kind == Kind::kFile ? "/data" : each.target,
+                                  each.is_read_only ? ":ro" : "", mounts.size() > 1 ? " in " + each.service : ""));
+    return fmt::format(R"({}mount a named volume, as in {}, and add {} under the top-level "volumes")",
+                       kind == Kind::kFile ? "give the file a folder of its own, " : "", joined(edits), key);
+  }
+
+  void warn_of_writers(const std::string& path, Kind kind) {
+    if (!unwritable_.insert(path).second) return;
+    std::vector<std::string> writers;
+    const PathMount* first = nullptr;
+    for (const PathMount& each : mounts_.at(path)) {
+      if (each.is_read_only) continue;
+      if (first == nullptr) first = &each;
+      if (writers.empty() || writers.back() != each.service) writers.push_back(each.service);
+    }
+    const bool is_one = writers.size() == 1;
+    warn(fmt::format(
+        "{} can't write to {}:{}{}, because shipped files are read-only. If {} there, add :ro. For data that {}, {}. "
+        "\"terrace apps copy\" fills that volume.",
+        joined(writers), shown_path(path), first->target, project_.places.of(first->service, "volumes", first->target),
+        is_one ? writers[0] + " only reads" : "they only read", is_one ? "it writes" : "they write",
+        volume_advice(path, kind)));
   }
 
   void check_missing(const Json& mount) const {
@@ -240,12 +290,7 @@ class PathTranslator {
     const std::string path = text_at(mount, "source"), target = clean_path(text_at(mount, "target"));
     if (is_full_) return;  // one error says it
     if (found.files.size() > kMaxShippedFiles) refuse_size(path);
-    if (!flag_at(mount, "read_only"))
-      warn(fmt::format(
-          "{0} can't write to {1}:{2}{3}, because shipped files are read-only. If {0} only reads there, add :ro. For "
-          "data that it writes, {4}. \"terrace apps copy\" fills that volume.",
-          name_, shown_path(path), target, project_.places.of(name_, "volumes", target),
-          volume_advice(mount, found.kind)));
+    if (!flag_at(mount, "read_only")) warn_of_writers(path, found.kind);
     for (const LocalFile& file : found.files) {
       const std::string place = clean_path(join_path(target, file.name));
       if (is_hidden(place, target)) continue;
@@ -325,9 +370,14 @@ class PathTranslator {
   std::set<std::string> configs_;                     // the paths that it is shipped
   std::map<std::string, std::string> known_volumes_;  // their keys by path
   std::map<std::string, LocalPath> seen_;
-  std::set<std::string> shipped_;  // keys
-  std::set<std::string> volumes_;  // paths
-  std::set<std::string> written_;  // the volumes that a service may write to
+  std::set<std::string> shipped_;                         // keys
+  std::set<std::string> volumes_;                         // paths
+  std::set<std::string> written_;                         // the volumes that a service may write to
+  std::map<std::string, std::vector<PathMount>> mounts_;  // by path
+  std::map<std::string, std::string> advised_keys_;       // by path
+  std::set<std::string> volume_keys_;                     // the project's and the advised ones
+  std::map<std::string, size_t> name_counts_;
+  std::set<std::string> unwritable_;  // the paths that a warning has named
   std::set<std::string> warned_;
   std::set<std::string> read_paths_;
   uint64_t shipped_bytes_ = 0;

@@ -72,6 +72,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
   fields.optional("defaults", version.defaults);
   fields.optional("ending", version.ending);
+  fields.optional("sent_secrets", version.sent_secrets);
 }
 
 void describe(Fields& fields, Maintenance& maintenance) {

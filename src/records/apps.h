@@ -42,6 +42,8 @@ struct AppVersion {
   // The swarm leader sets these two with the images. See app/versions/defaults.h.
   std::set<std::string> defaults = {};  // the services that get the defaults
   std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
+  // `secrets` as the last deploy of files has sent them, whatever was set since. 0.4.0 stored none.
+  std::optional<SecretVersions> sent_secrets = {};
 };
 
 inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer

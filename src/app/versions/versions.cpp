@@ -41,7 +41,11 @@ Task<Result<std::string>> add_version(DurableStore& store, std::string app, std:
       name = fallback;
       continue;
     }
-    if (stored && stored->images && !version.images) co_return name;
+    if (stored && stored->images && !version.images) {
+      if (version.sent_secrets != version.secrets || stored->sent_secrets == version.secrets) co_return name;
+      version = *stored;  // the files now have the values that were set
+      version.sent_secrets = version.secrets;
+    }
     const bool was_deployed = stored && (stored->has_run.has_value() || stored->images.has_value());
     version.has_run = was_deployed ? stored->has_run : false;
     const Status<> written = co_await record.update(store, before->object, version);
@@ -59,6 +63,7 @@ Task<Result<std::string>> add_holder(DurableStore& store, std::string app, std::
   AppVersion& version = (*stored)->version;
   std::erase_if(secrets, [&](const auto& each) { return !version.secrets.contains(each.first); });
   if (secrets.empty()) co_return name;
+  if (!version.sent_secrets) version.sent_secrets = version.secrets;
   for (const auto& [key, value] : secrets) version.secrets[key] = value;
   version.who = std::move(who);
   version.time = std::move(time);

@@ -122,6 +122,7 @@ Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::strin
   TRY(plan.choice.record_over(plan.desired));  // before any secret is stored
   TRY(keep_running_secrets(apps, plan));
   version.secrets = TRY(store_secrets(apps, plan));
+  if (!version.secrets.empty()) version.sent_secrets = version.secrets;
   const std::string name = TRY(apps.add_version(app.name, app.version, std::move(version)));
   Change change = apps.new_change("deploy");
   change.origin.commit = commit;

@@ -8,6 +8,7 @@
 #include "app/admission/admission.h"
 #include "app/render/description.h"
 #include "app/volumes/users.h"
+#include "cluster/apps/file_secrets.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
@@ -98,7 +99,8 @@ class DeployChecks {
     warn_of_separate_copies();
     warn_of_volumes();
     TRY(check_stored_secrets());
-    return find_changed_secrets();
+    TRY(find_changed_secrets());
+    return check_file_secrets(apps_, plan_);
   }
 
  private:

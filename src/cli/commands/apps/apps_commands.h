@@ -72,7 +72,8 @@ void add_restore_flags(Flags& flags, bool* skips_backup, cluster::Consent& conse
 // Returns the value of -node, or an empty string if it is not given.
 Result<std::string> one_node(const std::vector<std::string>& given);
 // Returns a sentence with the command that undoes a restore, after a space. May be empty.
-std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets);
+std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope,
+                        const std::string& secrets_flag);
 
 // These two are for one application, or for all if `app` is empty.
 void print_requests(Context& context, const AppsReport& report, const std::string& app);

@@ -58,6 +58,11 @@ Status<> await_secrets(Apps& apps, const cluster::AppRequest& deploy, Duration t
   return ended ? cluster::report_outcome(apps, deploy, *ended, false) : Status<>();
 }
 
+std::string secrets_flag(const cluster::RestoreOptions& options) {
+  if (options.secret_keys.empty()) return options.takes_secrets ? " -secrets" : "";
+  return fmt::format(" -secrets={}", fmt::join(options.secret_keys, ","));
+}
+
 Status<> check_restore_options(const cluster::RestoreOptions& options, const AppsCommand& command) {
   if (options.scope.only.contains("") || std::ranges::count(command.rest, "") > 0)
     return cluster::refuse("A name is empty", "Nothing was changed. Check the variables in the command.");
@@ -285,11 +290,12 @@ constexpr Command kVolumeCommands[] = {
 
 }  // namespace
 
-std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope, bool takes_secrets) {
+std::string undo_advice(const DataJobReport& job, const std::optional<RestoreScope>& scope,
+                        const std::string& secrets_flag) {
   const std::string backup = app::undo_backup(job);
   if (backup.empty() || !scope) return "";
-  const std::string command = fmt::format("terrace apps restore {} {}{}{}", job.app, backup, app::scope_options(*scope),
-                                          takes_secrets ? " -secrets" : "");
+  const std::string command =
+      fmt::format("terrace apps restore {} {}{}{}", job.app, backup, app::scope_options(*scope), secrets_flag);
   if (job.first_backup.empty()) return fmt::format(" To get the earlier data back, run \"{}\".", command);
   return fmt::format(" To get back the data from before the first such restore, run \"{}\".{}", command,
                      job.backup.empty() ? "" : " What was written since then is in the backup " + job.backup + ".");
@@ -379,7 +385,8 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
   flags.list("volume", &volumes, "VOLUME", "Restore only this volume. Can be repeated, and combined with -database.");
   flags.boolean("database", &database, "Restore only the database.");
   flags.boolean("lost", &options.scope.is_for_lost, "Restore only the volumes that are lost.");
-  flags.boolean("secrets", &options.takes_secrets, "Also restore the secrets that differ from the backup's.");
+  flags.boolean_or_names("secrets", &options.takes_secrets, &options.secret_keys,
+                         "Also restore the secrets that differ from the backup's. -secrets=KEY,KEY takes only those.");
   flags.text("into", &options.into, "OTHER", "Restore into this application, such as a copy for staging.");
   flags.text("from", &options.from, "BUCKET", "Take the backup from the backup bucket of another cluster.");
   flags.list("node", &nodes, "INSTANCE", "If the backup has several copies of a volume, restore this node's.");
@@ -399,11 +406,11 @@ int apps_restore_command(Context& context, const Arguments& arguments) {
     const auto conclude = [&](const DataJobReport& job) -> Status<> {
       if (restore.deploy && job.state == DataJobState::kSucceeded)
         TRY(await_secrets(apps, *restore.deploy, command.timeout));
-      return conclude_restore(apps, job, undo_advice(job, restore.undo, options.takes_secrets));
+      return conclude_restore(apps, job, undo_advice(job, restore.undo, secrets_flag(options)));
     };
     bool is_starting = false;
     const int code = command.await_job(apps, {options.target(), restore.job}, conclude, [&](const DataJobReport& job) {
-      if (const std::string undo = undo_advice(job, restore.undo, options.takes_secrets);
+      if (const std::string undo = undo_advice(job, restore.undo, secrets_flag(options));
           job.is_starting && !std::exchange(is_starting, true))
         apps.reporter.say("  The data is in place." + undo);
       return cluster::set_restored_secrets(apps, job, restore);

@@ -10,7 +10,7 @@ namespace terrace::cli {
 namespace {
 
 Status<> conclude_import(Apps& apps, const DataJobReport& job, const std::string& path) {
-  const std::string undo = undo_advice(job, job.scope, false);
+  const std::string undo = undo_advice(job, job.scope, "");
   if (job.state == DataJobState::kSucceeded) {
     apps.reporter.say(fmt::format("{} runs with the data of {}.{}", job.app, path, undo));
     return {};

@@ -96,7 +96,7 @@ class Restore {
     TRY(compare_secrets());
     TRY(check_database_secret());
     if (target_ != backup_.app) TRY(check_shared_data());
-    if (options_.takes_secrets) requested.secrets = other_secrets_;
+    requested.secrets = taken_secrets_;
     if (!running.empty()) return requested;
     TRY(deployed() == nullptr ? check_backups_images() : require_running_images(apps_, *deployed()));
     TRY(match_copies());
@@ -250,7 +250,7 @@ class Restore {
     const app::Composition source =
         TRY(checked(app::read_composition(backup_.app, application_.version.files, apps_.variables(backup_.app))));
     present_.names = app::names_in_copy(backup_.app, source, target_, composition_);
-    if (options_.takes_secrets) copied_secrets_.insert(other_secrets_.begin(), other_secrets_.end());
+    copied_secrets_.insert(taken_secrets_.begin(), taken_secrets_.end());
     const app::StorageUses copy = TRY(uses_of_copy());
     for (const auto& [own, other] : app::shared_uses(copy, app::storage_uses(backup_.app, source, withheld_))) {
       if (other.secret.empty()) continue;
@@ -265,9 +265,11 @@ class Restore {
 
   // Finds the backup's secrets that the restored application would have with other values.
   Status<> compare_secrets() {
+    std::set<std::string> known;
     for (const auto& [name, secret] : composition_.secrets) {
       const std::string& key = secret.parameter;
       if (!application_.secrets.contains(key)) continue;
+      known.insert(key);
       const std::optional<app::SecretValue> present = TRY(
           apps_.run("Reading the secret " + key,
                     app::read_secret(cluster_.aws().client(), apps_.parameter_of(target_, key), held_secrets_[key])));
@@ -275,9 +277,15 @@ class Restore {
       const bool is_unknown =
           deployed() != nullptr && (!present || std::ranges::count(deployed()->rejected_secrets, key) > 0);
       if (is_unknown || (present && present->value != application_.secrets.at(key)))
-        other_secrets_[key] = application_.secrets.at(key);
+        (options_.takes_secret(key) ? taken_secrets_ : other_secrets_)[key] = application_.secrets.at(key);
       if (deployed() == nullptr && !present) copied_secrets_[key] = application_.secrets.at(key);
     }
+    // A value may stand in a key's place, so the error repeats none.
+    if (!std::ranges::includes(known, options_.secret_keys))
+      return refuse("-secrets names a secret that can't be restored",
+                    known.empty()
+                        ? fmt::format("The backup has none that {} uses. Leave out -secrets.", target_)
+                        : fmt::format("Of the backup's secrets, {} uses these: {}.", target_, fmt::join(known, ", ")));
     return {};
   }
 
@@ -384,12 +392,21 @@ class Restore {
   }
 
   void show_secrets() const {
+    if (!taken_secrets_.empty())
+      apps_.reporter.say(
+          fmt::format("These secrets get the backup's values: {}.", fmt::join(std::views::keys(taken_secrets_), ", ")));
     if (other_secrets_.empty()) return;
     const std::string keys = fmt::format("{}", fmt::join(std::views::keys(other_secrets_), ", "));
-    if (options_.takes_secrets) return apps_.reporter.say("These secrets get the backup's values: " + keys + ".");
-    apps_.reporter.caution("These secrets differ from the backup's: " + keys +
-                           ". The restored data may need the backup's, such as a database's password. To restore them, "
-                           "too, add -secrets.");
+    if (options_.takes_secrets) return apps_.reporter.say("These secrets keep their values: " + keys + ".");
+    apps_.reporter.caution(fmt::format(
+        "These secrets differ from the backup's: {}. The restored data may need the backup's, such as a database's "
+        "password. {}",
+        keys,
+        target_ == backup_.app
+            ? "To restore them, too, add -secrets, or -secrets=KEY for one."
+            : fmt::format("Take only those with -secrets=KEY. With others, {} may send the emails or make the "
+                          "payments of {}.",
+                          target_, backup_.app)));
   }
 
   Status<> read_running_version() {
@@ -506,7 +523,8 @@ class Restore {
   BackupPassword password_;
   BackedUpApp application_;
   SecretVersions held_secrets_;                        // by the running version
-  std::map<std::string, std::string> other_secrets_;   // the backup's values that differ, by key
+  std::map<std::string, std::string> taken_secrets_;   // the backup's values that differ and are restored, by key
+  std::map<std::string, std::string> other_secrets_;   // those that differ and are not
   std::map<std::string, std::string> copied_secrets_;  // those that the target gets
   std::map<std::string, std::string> withheld_;        // the backup's managed database_url
   app::Composition composition_;                       // that it runs afterwards

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "cluster/apps/data/backup_access.h"
@@ -20,10 +21,14 @@ struct RestoreOptions {
   CertsFolder certs = {};
   RestoreScope scope = {};
   bool takes_secrets = false;
+  std::set<std::string> secret_keys = {};  // the only ones that it takes; empty for all
   bool skips_backup = false;
   Consent consent = {};
 
   const std::string& target() const { return into.empty() ? app : into; }
+  bool takes_secret(const std::string& key) const {
+    return takes_secrets && (secret_keys.empty() || secret_keys.contains(key));
+  }
 };
 
 struct RequestedRestore {
