@@ -72,6 +72,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
   fields.optional("defaults", version.defaults);
   fields.optional("ending", version.ending);
+  fields.optional("first_starts", version.first_starts);
   fields.optional("sent_secrets", version.sent_secrets);
 }
 
@@ -153,6 +154,9 @@ void describe(Fields& fields, AppRecord& record) {
     failed.optional("task", record.failed_task);
     failed.optional("run", record.failed_run);
     failed.optional("missing_volumes", record.missing_volumes);
+    failed.optional("service", record.failed_service);
+    failed.optional("kept", record.kept);
+    failed.optional("reverted", record.reverted);
   });
   fields.optional("listing", record.listing);
   fields.optional("credentials_id", record.credentials_id);

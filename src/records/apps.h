@@ -44,6 +44,7 @@ struct AppVersion {
   std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
   // `secrets` as the last deploy of files has sent them, whatever was set since. 0.4.0 stored none.
   std::optional<SecretVersions> sent_secrets = {};
+  std::set<std::string> first_starts = {};  // the services that get time to fill a new volume
 };
 
 inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer
@@ -178,6 +179,10 @@ struct AppRecord {
   std::set<std::string> changed = {};  // the services that have changed since the last success
   std::vector<DoneService> done = {};  // in the last good target, or since
   std::string failed_run = {};         // the ID of the migration's run that `why` is about
+  std::string failed_service = {};     // that `why` is about; may be empty
+  // The services that a rollback leaves on their new definition. nullopt until it has chosen them.
+  std::optional<std::set<std::string>> kept = {};
+  std::set<std::string> reverted = {};  // the services with a volume that it gives an older image
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;

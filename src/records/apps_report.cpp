@@ -160,8 +160,10 @@ void describe(Fields& fields, AppReport& app) {
     failed.optional("task", app.failed_task);
     failed.optional("run", app.failed_run);
     failed.optional("missing_volumes", app.missing_volumes);
+    failed.optional("kept_services", app.kept_services);
   });
   fields.optional("awaited_volumes", app.awaited_volumes);
+  fields.optional("cut_off_volumes", app.cut_off_volumes);
   fields.optional("waiting", app.waiting);
   describe_stop(fields, app);
   fields.optional("rejected_secrets", app.rejected_secrets);

@@ -90,18 +90,19 @@ struct ServiceView {
 // The codes of ServiceView::warnings. A reader must accept codes that it does not know.
 namespace warning_code {
 inline constexpr const char* kCrashLoop = "crash_loop";
-inline constexpr const char* kIsolated = "isolated";         // a task's node has left Docker's gossip
-inline constexpr const char* kNoServers = "no_servers";      // a proxy does not find the running tasks
-inline constexpr const char* kClosedPort = "closed_port";    // no running task listens on its public port
-inline constexpr const char* kStopped = "stopped";           // for a restore or a move
-inline constexpr const char* kVolumeLost = "volume_lost";    // and its task waits for a restore
-inline constexpr const char* kOneNode = "one_node";          // has all replicas
-inline constexpr const char* kVolumeSplit = "volume_split";  // its services have different copies
-inline constexpr const char* kUnplaced = "unplaced";         // no node has or takes its volumes
-inline constexpr const char* kImageVolume = "image_volume";  // an image's own VOLUME has files
-inline constexpr const char* kRepeats = "repeats";           // it has no `restart`, ends with 0, and is restarted
-inline constexpr const char* kServerDone = "server_done";    // it is done, but looks like a server
-inline constexpr const char* kOneAddress = "one_address";    // it is public, and listens on one of its addresses
+inline constexpr const char* kIsolated = "isolated";           // a task's node has left Docker's gossip
+inline constexpr const char* kNoServers = "no_servers";        // a proxy does not find the running tasks
+inline constexpr const char* kClosedPort = "closed_port";      // no running task listens on its public port
+inline constexpr const char* kStopped = "stopped";             // for a restore or a move
+inline constexpr const char* kVolumeLost = "volume_lost";      // and its task waits for a restore
+inline constexpr const char* kOneNode = "one_node";            // has all replicas
+inline constexpr const char* kVolumeSplit = "volume_split";    // its services have different copies
+inline constexpr const char* kUnplaced = "unplaced";           // no node has or takes its volumes
+inline constexpr const char* kImageVolume = "image_volume";    // an image's own VOLUME has files
+inline constexpr const char* kRepeats = "repeats";             // it has no `restart`, ends with 0, and is restarted
+inline constexpr const char* kServerDone = "server_done";      // it is done, but looks like a server
+inline constexpr const char* kOneAddress = "one_address";      // it is public, and listens on one of its addresses
+inline constexpr const char* kCutOff = "first_start_cut_off";  // its volume may be half filled
 }  // namespace warning_code
 
 // What keeps an application from running. Only a restore or a deploy ends kHalfRestored.
@@ -132,7 +133,9 @@ struct AppReport {
   std::string waiting = {};                      // why its rollout has not reached Docker yet
   std::string failed_run = {};                   // as in AppRecord
   StopCause stop = StopCause::kNone;
-  std::string undo = {};  // the command that ends kHalfRestored
+  std::string undo = {};                       // the command that ends kHalfRestored
+  std::set<std::string> kept_services = {};    // that the rollback has left on their new definition
+  std::set<std::string> cut_off_volumes = {};  // whose first start was cut off
 
   // These two count tasks, without those of the services that are done.
   uint64_t running() const;

@@ -41,6 +41,11 @@ void describe(Fields& fields, VolumeCopy& copy) {
   fields.optional("since", copy.since);
   fields.optional("loss", copy.loss);
   fields.optional("loss_request", copy.loss_request);
+  static constexpr std::array kFirstStarts = {"over", "open", "cut off"};
+  fields.group("first_start", copy.first_start != FirstStart::kOver, [&](Fields& first) {
+    first.always("state", AsWord<FirstStart>{copy.first_start, kFirstStarts, FirstStart::kOpen});
+    first.optional("task", copy.first_task);
+  });
 }
 
 void describe(Fields& fields, VolumeHome& home) {

@@ -22,6 +22,9 @@ enum class CopyState : uint8_t {
   kLost,
 };
 
+// The first start on a new volume, in which a database loads its init scripts.
+enum class FirstStart : uint8_t { kOver, kOpen, kCutOff };
+
 // Where data is kept: the disk of one instance. Only node::reach_of() says which node can get at it.
 struct Place {
   Place() = default;  // nowhere
@@ -51,6 +54,8 @@ struct VolumeCopy {
   int64_t since = 0;                 // when it came to this node, or became obsolete
   std::string loss = {};             // a sentence, if it stands in for data that is gone
   std::string loss_request = {};     // the application's request at that time; the next one clears `loss`
+  FirstStart first_start = FirstStart::kOver;
+  std::string first_task = {};  // the ID of the task that fills it, and is not healthy yet
   bool operator==(const VolumeCopy&) const = default;
 
   bool is_live() const { return state == CopyState::kInUse || state == CopyState::kUnused; }
