@@ -28,6 +28,7 @@ struct Composition {
   std::map<std::string, AppSecret> secrets = {};    // by key
   nlohmann::json order = {};                        // the value of compose::kOrderKey
   nlohmann::json exposed = {};                      // and that of compose::kExposeKey
+  std::set<std::string> sharing = {};               // that of its AppVersion; the files don't tell
 };
 
 struct AppPort {

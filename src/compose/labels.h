@@ -7,7 +7,7 @@ namespace terrace::compose {
 inline constexpr const char* kAlarmLabel = "terrace.alarm";
 inline constexpr const char* kWatchLabel = "terrace.watch";
 inline constexpr const char* kRebalanceLabel = "terrace.rebalance";
-inline constexpr const char* kColocateLabel = "terrace.colocate";  // all replicas share one node and one copy
+inline constexpr const char* kColocateLabel = "terrace.colocate";  // whether all replicas share one node and one copy
 inline constexpr const char* kBackupLabel = "terrace.backup";  // for the whole application: a cron line, or kNoBackups
 inline constexpr const char* kNoBackups = "off";
 // Commands before 0.4.0 wrote its only value, "disable", for `security_opt: [label=disable]`.

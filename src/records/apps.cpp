@@ -72,6 +72,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
   fields.optional("defaults", version.defaults);
   fields.optional("ending", version.ending);
+  fields.optional("sharing", version.sharing);
   fields.optional("first_starts", version.first_starts);
   fields.optional("sent_secrets", version.sent_secrets);
 }

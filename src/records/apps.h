@@ -44,6 +44,8 @@ struct AppVersion {
   std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
   // `secrets` as the last deploy of files has sent them, whatever was set since. 0.4.0 stored none.
   std::optional<SecretVersions> sent_secrets = {};
+  // The services whose replicas share their volumes without a label. The swarm leader sets it with the images.
+  std::set<std::string> sharing = {};
   std::set<std::string> first_starts = {};  // the services that get time to fill a new volume
 };
 

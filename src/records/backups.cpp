@@ -72,6 +72,7 @@ void describe(Fields& fields, AppBackup& backup) {
   fields.always("version", backup.version);
   fields.optional("images", backup.images);
   fields.optional("replaced", backup.replaced);
+  fields.optional("gaps", backup.gaps);
   fields.always("application_sha256", backup.application_sha256);
   fields.always("sealed", backup.is_sealed);
   fields.required("parts", backup.parts);

@@ -57,6 +57,7 @@ struct AppBackup {
   std::set<std::string> missing;                  // the volumes that could not be saved, and kDatabasePart
   std::vector<std::string> warnings;              // sentences about what a restore can't bring back
   std::optional<std::set<std::string>> replaced;  // by the restore that has taken it; nullopt before version 0.4
+  std::set<std::string> gaps = {};                // the paths of nodes that the services write, and that it can't have
   bool operator==(const AppBackup&) const = default;
 
   bool is_partial() const { return !missing.empty(); }

@@ -10,14 +10,15 @@ namespace {
 constexpr int kMaxVersionWrites = 5;
 
 bool contradicts(const AppVersion& stored, const AppVersion& next) {
-  const bool runs_alike =
-      stored.images == next.images && stored.defaults == next.defaults && stored.ending == next.ending;
+  const bool runs_alike = stored.images == next.images && stored.defaults == next.defaults &&
+                          stored.ending == next.ending && stored.sharing == next.sharing;
   return stored.secrets != next.secrets || (stored.images && next.images && !runs_alike);
 }
 
 std::string complete_name(const AppVersion& version) {
   nlohmann::json parts{version_of(version.files), version.secrets, version.images.value_or(PinnedImages())};
   if (!version.defaults.empty()) parts.insert(parts.end(), {version.defaults, version.ending});
+  if (!version.sharing.empty()) parts.push_back({{"sharing", version.sharing}});
   return short_hash(json_text(parts));
 }
 
