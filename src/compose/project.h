@@ -52,8 +52,9 @@ struct Builds {
 struct EarlierMounts {
   using Place = std::pair<std::string, std::string>;  // a service and a target
   std::set<std::string> volumes;                      // keys
-  std::map<Place, std::string> volume_at;             // these two are of its last version
+  std::map<Place, std::string> volume_at;             // these three are of its last version
   std::set<Place> files_at;
+  std::set<std::string> without_host_name;  // services
 };
 
 struct ProjectOptions {

@@ -161,13 +161,14 @@ std::string key_from(const std::string& identity) {
 }
 
 void translate_to_stack(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget) {
-  const std::array<std::function<void()>, 12> steps = {[&] { translate_project_paths(project, read, options, budget); },
+  const std::array<std::function<void()>, 13> steps = {[&] { translate_project_paths(project, read, options, budget); },
                                                        [&] { drop_unsupported_keys(project); },
                                                        [&] { check_external_entries(project); },
                                                        [&] { check_labels(project); },
                                                        [&] { translate_secret_variables(project); },
                                                        [&] { check_addresses(project); },
                                                        [&] { translate_services(project, budget); },
+                                                       [&] { fix_host_names(project, options); },
                                                        [&] { translate_https(project); },
                                                        [&] { translate_ports(project, budget); },
                                                        [&] { translate_networks(project); },

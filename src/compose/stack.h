@@ -27,6 +27,7 @@ void translate_secret_variables(Project& project);
 void check_labels(Project& project);
 void check_addresses(Project& project);
 void translate_services(Project& project, Budget& budget);
+void fix_host_names(Project& project, const ProjectOptions& options);
 void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);

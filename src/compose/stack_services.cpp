@@ -83,7 +83,6 @@ class ServiceTranslator {
       if (service_.contains(key)) std::erase(service_[key].get_ref<Json::array_t&>(), Json(""));
     }
     take_exposed_ports();
-    check_host_name();
   }
 
  private:
@@ -101,14 +100,6 @@ class ServiceTranslator {
       if (std::string port; RE2::FullMatch(each.get<std::string>(), kTcpPort, &port))
         project_.document[kExposeKey][name_].push_back(port);
     }
-  }
-
-  void check_host_name() {
-    static const RE2 kRabbit(R"((?:.*/)?rabbitmq(?:[:@].*)?)");
-    if (RE2::FullMatch(text_at(service_, "image"), kRabbit) && !service_.contains("hostname") &&
-        !list_at(service_, "volumes").empty() && !object_at(service_, "environment").contains("RABBITMQ_NODENAME"))
-      warn(fmt::format("keeps its data under its host name, and each task has a new one{}. Set hostname: {}",
-                       project_.places.of(name_, "volumes"), name_));
   }
 
   void check_image() {

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "base/json_fields.h"
+#include "compose/labels.h"
+#include "compose/stack.h"
 
 namespace terrace::inline app {
 
@@ -53,7 +55,9 @@ SettingsByName created_networks(const std::string& app, const Composition& compo
 SettingsByName created_volumes(const std::string& app, const Composition& composition) {
   SettingsByName volumes;
   for (const auto& [key, definition] : object_at(composition.document, "volumes").items()) {
-    if (!is_external(definition)) volumes[docker_name(app, key, definition)] = driver_settings(definition, "local");
+    if (is_external(definition)) continue;
+    Json& settings = volumes[docker_name(app, key, definition)] = driver_settings(definition, "local");
+    settings[compose::kSharedLabel] = compose::is_shared_volume(definition);
   }
   return volumes;
 }

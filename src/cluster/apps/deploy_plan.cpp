@@ -8,6 +8,7 @@
 #include "app/admission/admission.h"
 #include "app/render/description.h"
 #include "app/volumes/users.h"
+#include "base/json_fields.h"
 #include "cluster/apps/file_secrets.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
@@ -25,6 +26,8 @@ constexpr const char* kDatabaseAdvice =
 void add_mounts(const std::string& app, const app::Composition& composition, compose::EarlierMounts& earlier) {
   for (const auto& [key, volume] : app::read_volumes(app, composition)) earlier.volumes.insert(key);
   for (const auto& [name, service] : app::read_services(composition)) {
+    if (!object_at(object_at(composition.document, "services"), name.c_str()).contains("hostname"))
+      earlier.without_host_name.insert(name);
     for (const std::string& target : service.config_targets) earlier.files_at.emplace(name, target);
     for (const app::AppMount& mount : service.mounts) {
       const compose::EarlierMounts::Place place{name, clean_path(mount.target)};
@@ -132,13 +135,6 @@ class DeployChecks {
 
   void warn_of_volumes() {
     for (const std::string& each : image_volume_warnings(report_, app_.name)) warn(each);
-    if (!plan_.running) return;
-    const std::map<std::string, app::AppVolume> before = app::read_volumes(app_.name, plan_.running->composition);
-    for (const auto& [key, volume] : app::read_volumes(app_.name, composition_)) {
-      if (!before.contains(key) || before.at(key).is_shared == volume.is_shared) continue;
-      warn(fmt::format("The volume {} becomes {}. Its data is not moved, and stays on {}.", key,
-                       volume.is_shared ? "shared" : "local", volume.is_shared ? "its nodes" : "the file system"));
-    }
   }
 
   // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to

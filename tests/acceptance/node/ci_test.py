@@ -143,7 +143,8 @@ volumes: {data: %s}
         environment = self.engine.stacks["shop"]["services"]["web"]["environment"]
         self.assertEqual((environment["TEXT"], environment["BUCKET"]), (text, f"{world.ACCOUNT}-harbor-app-shop"))
         shared = second % '{labels: {terrace.shared: "true"}}'
-        self.assertIn("data becomes shared", self.deploy(job, "shop", shared, "-set=TEXT=", "-dry-run"))
+        refused = self.deploy(job, "shop", shared, "-set=TEXT=", "-dry-run", expect=1)
+        self.assertIn("The volume shop_data can't be changed", refused)
 
         self.engine.run_log = apps_engine.log_entries("stdout", b"from the node\n")
         output = self.apps(job, "run", "shop", "web", "--", "exit", "7", expect=7)
