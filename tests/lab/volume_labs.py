@@ -93,7 +93,7 @@ class SharingVolumes(BackupCase):
         in_task("printf new | tee /db/word /other/word")
         self.swarm.run("exec", "sh", "-c", "printf new | terrace apps secret set safe word")
         self.assertIn("-secrets", self.terrace("apps", "restore", "safe", expect=1))
-        said = self.terrace("apps", "restore", "-auto-approve", "-secrets", "-volume=safe_db", "safe")
+        said = self.terrace("apps", "restore", "-auto-approve", "-secrets=word", "-volume=safe_db", "safe")
         self.assertEqual(in_task("cat /db/word /other/word"), "oldnew")
         undo = re.findall(r'"terrace (apps restore [^"]+)"', " ".join(said.split()))[-1]
         self.terrace(*undo.split(), "-auto-approve")

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import random
 import shutil
 import subprocess
 import sys
@@ -226,6 +227,67 @@ class Deploy(InFolder):
         before = self.stored()
         self.assertIn("The network shop_default can't be changed", self.deploy("-detach", code=1))
         self.assertEqual(self.stored(), before)
+
+    def test_a_project_overwrites_only_the_secrets_that_deploys_have_sent(self):
+        """The model has the stored value, whether a deploy has sent it, and who has had it."""
+        terrace, generator = self.cluster.terrace, random.Random(989)
+        name = "/harbor/apps/secrets/shop/password"
+        files = {"ada": "value-0", "bob": "value-0"}
+        stored, holders, earlier, outcomes = None, set(), set(), collections.Counter()
+        for step in range(40):
+            who = terrace.environment["USER"] = generator.choice(sorted(files))
+            action = generator.choice(["deploy", "deploy", "edit", "edit", "take", "set", "aws"]) if step else "deploy"
+            if action in ("set", "aws"):
+                earlier |= {stored} if holders else set()
+                stored, holders = f"value-{step}", set()
+                if action == "aws":
+                    self.ssm.put_parameter(Name=name, Type="SecureString", Value=stored, Overwrite=True)
+                    continue
+                words = [terrace.program, "apps", "secret", "set", "-detach", "shop", "password"]
+                subprocess.run(words, cwd=terrace.directory, env=terrace.environment, input=stored.encode(), check=True)
+                continue
+            files[who] = value = {"deploy": files[who], "edit": f"value-{step}", "take": stored}[action]
+            if generator.random() < 0.5:
+                self.write({"compose.yaml": SHOP, ".env": f"TAG={step}\n", "password.txt": value})
+            else:
+                variable = SHOP.replace("file: password.txt", "environment: PASSWORD")
+                self.write({"compose.yaml": variable, ".env": f"TAG={step}\nPASSWORD={value}\n"})
+            is_stale = value in earlier and who not in holders
+            stops = stored not in (None, value) and (not holders or is_stale)
+            outcomes[stops, bool(holders)] += 1
+            said = " ".join(self.deploy("-detach", code=int(stops)).split())
+            self.assertNotIn("value-", said)
+            if stops:
+                self.assertIn('"external: true"', said)
+                self.assertIn("terrace apps secret set shop password", said)
+            elif value == stored:
+                holders.add(who)
+            else:
+                earlier.add(stored)
+                stored, holders = value, {who}
+            self.assertEqual(self.stored()[1], [stored], step)
+        self.assertEqual(len(outcomes), 4, outcomes)
+
+    def test_the_files_own_value_is_a_way_on_after_secret_set(self):
+        terrace = self.cluster.terrace
+        words = [terrace.program, "apps", "secret", "set", "-detach", "shop", "password"]
+        self.deploy("-detach")
+        for value in "second-value", "third-value\n":
+            subprocess.run(words, cwd=terrace.directory, env=terrace.environment, input=value.encode(), check=True)
+            self.write({"password.txt": value})
+            self.deploy("-detach")
+            self.write({"password.txt": "edited-value"})
+            self.deploy("-detach")
+            self.assertEqual(self.stored()[1], ["edited-value"])
+
+    def test_rabbitmq_keeps_its_host_name(self):
+        broker = 'services: {mq: {image: "%s", volumes: ["data:/var/lib/rabbitmq"]}}\nvolumes: {data: }'
+        self.write({"compose.yaml": broker % "rabbitmq:4"})
+        self.assertIn("+    hostname: mq\n", self.deploy("-dry-run"))
+        self.write({"compose.yaml": broker % "example.com/broker:4"})
+        self.deploy("-detach")
+        self.write({"compose.yaml": broker % "rabbitmq:4"})
+        self.assertIn("mq keeps its data under its host name", self.deploy("-detach", code=1))
 
     def test_refuses_the_port_of_another_application(self):
         service = {"name": "web", "state": "running", "ports": ["8080 -> 80/tcp"]}

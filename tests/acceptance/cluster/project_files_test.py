@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import tempfile
@@ -97,6 +98,35 @@ class Mounts(InRepository):
             if has_git:
                 shutil.rmtree(self.folder / ".git")
         self.assertEqual(volumes, {"data-3a6eb0"}, "data is kept under this key")
+
+    def test_the_advice_gives_each_folder_one_volume_of_its_own(self):
+        paths = ["./uploads", "./a/uploads", "./data", "./a/data", "./d"]
+        self.write({f"{path}/logo": "x" for path in paths})
+        for seed in range(20):
+            generator = random.Random(seed)
+            mounts = {
+                (name, f"/{name}/{number}"): (path, generator.choice(["", "", ":ro"]))
+                for name in ("proxy", "web", "worker")
+                for number, path in enumerate(generator.sample(paths, 3))
+            }
+            services = {name: {"image": "a", "volumes": ["data:/own"]} for name, _ in mounts}
+            for (name, target), (path, mode) in mounts.items():
+                services[name]["volumes"].append(f"{path}:{target}{mode}")
+            self.write({"compose.yaml": {"services": services, "volumes": {"data": {}}}})
+            warnings = [each for each in self.check()["warnings"] if "mount a named volume" in each]
+            advised = {
+                frozenset((target, mode) for _, target, mode in edits): {key for key, _, _ in edits}
+                for edits in (re.findall(r'"([\w-]+):(/[\w/]+)(:ro)?"', each) for each in warnings)
+            }
+            written = {path for path, mode in mounts.values() if not mode}
+            expected = {
+                frozenset((target, mode) for (_, target), (other, mode) in mounts.items() if other == path)
+                for path in written
+            }
+            self.assertEqual((set(advised), len(warnings)), (expected, len(written)), seed)
+            keys = [key for each in advised.values() for key in each]
+            self.assertEqual(len(set(keys) - {"data"}), len(written), (seed, keys))
+            self.assertEqual(len(keys), len(written), (seed, keys))
 
     def test_what_is_refused(self):
         self.write({".gitignore": "local.ini\n", "local.ini": "x", "tls/key": PRIVATE_KEY, "large": "x" * 1_100_000})

@@ -114,6 +114,21 @@ class SharedData(unittest.TestCase, reports.Reports):
         self.assertIn("mail_token", self.request("restore", "-into=staging", "shop"))
         self.assertEqual(self.secrets(), {"mail_token": "token", "legacy": "own"})
 
+    def test_a_restore_takes_only_the_secrets_that_it_names(self) -> None:
+        self.run_shop(project({}, ("db_password", "mail_token")), {"db_password": "production", "mail_token": "token"})
+        for key in "db_password", "mail_token":
+            self.ssm.put_parameter(Name=f"/harbor/apps/secrets/staging/{key}", Type="SecureString", Value="own")
+
+        def plan(*words: str) -> str:
+            said = self.terrace("apps", "restore", "-into=staging", *words, "shop", expect=1)
+            self.assertNotIn("production", said)
+            return " ".join(said.split())
+
+        self.assertIn("Take only those with -secrets=KEY", plan())
+        self.assertIn("the backup's values: db_password, mail_token.", plan("-secrets"))
+        self.assertIn("values: db_password. These secrets keep their values: mail_token.", plan("-secrets=db_password"))
+        self.assertIn("staging uses these: db_password, mail_token.", plan("-secrets=db_password,production"))
+
     def test_a_second_deploy_of_one_project(self) -> None:
         for compose, code in [
             (project(FOLDER), 1),
