@@ -57,8 +57,6 @@ bool is_node_port(int port, std::string_view protocol);
 // The label that carries a service's dns_opt, separated by spaces. Agents before 0.4.0 failed at the key.
 inline constexpr const char* kDnsOptionsLabel = "terrace.dns_opt";
 
-std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes);
-
 // Returns whether an entry of `volumes` mounts the host's time zone. Nodes have no such file, and use UTC.
 bool mounts_time_zone(const nlohmann::json& mount);
 

@@ -82,13 +82,9 @@ class MountTranslator {
                        "A global service runs on each node. Remove the label."};
     if (is_colocated && own_.empty() && std::ranges::none_of(list_at(service, "volumes"), is_folder))
       warn(fmt::format("{} has {}, which has no effect without a local volume.", name_, kColocateLabel));
-    if (own_.empty() || is_colocated) return;
-    if (is_global) {
+    if (is_global && !own_.empty())
       warn(fmt::format("{} is global, so each node has its own copy of {}. These are not backed up or moved.", name_,
                        fmt::join(own_, ", ")));
-    } else if (number_at(deploy, "replicas") > 1 && text_at(deploy, "mode") != "replicated-job") {
-      warn(separate_copies_warning(name_, own_));
-    }
   }
 
   // Docker would give each new task an empty volume.
@@ -196,13 +192,6 @@ class MountTranslator {
 };
 
 }  // namespace
-
-std::string separate_copies_warning(const std::string& service, const std::set<std::string>& volumes) {
-  return fmt::format(
-      "The replicas of {} get a separate copy of {} on each node, and a new copy is empty. For one copy on one node, "
-      "give the service the label {}: \"true\" under deploy. For one on EFS, give the volume the label {}: \"true\".",
-      service, fmt::join(volumes, ", "), kColocateLabel, kSharedLabel);
-}
 
 bool mounts_time_zone(const Json& mount) {
   const std::string source = clean_path(text_at(mount, "source"));

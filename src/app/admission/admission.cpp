@@ -9,6 +9,7 @@
 #include "app/node_services.h"
 #include "app/public_hosts.h"
 #include "app/versions/changes.h"
+#include "app/volumes/replicas.h"
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/stack.h"
@@ -31,6 +32,7 @@ class Admission {
 
   Status<AppProblem> run() const {
     if (facts_.scales != nullptr) TRY(check_scales(*facts_.scales));
+    if (facts_.scales != nullptr) TRY(check_sharing(app_, composition_, *facts_.scales, facts_.built));
     if (facts_.applications != nullptr) TRY(check_listing(*facts_.applications));
     if (facts_.report != nullptr) TRY(check_ports_are_free(*facts_.report));
     TRY(check_hosts_are_free());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct AdmissionFacts {
   std::vector<SwarmNode> nodes = {};
   std::vector<SharedUse> shared = {};  // the data of other applications that it would begin to use
   TakenAddresses taken = {};
+  std::set<std::string> built = {};  // the services whose images have yet to be built
 };
 
 // Returns the problem of the first rule that the version breaks.

@@ -47,6 +47,8 @@ Service planned_service(const std::string& app, const Composition& composition, 
   }
   service.mode = written.mode;
   (service.is_job() ? service.completions : service.replicas) = replicas;
+  if (composition.sharing.contains(name) && replicas <= max_tasks_per_node(service))
+    service.labels.emplace(compose::kColocateLabel, "true");
   return service;
 }
 

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "app/volumes/replicas.h"
 #include "base/text.h"
 #include "cluster/apps/timeline.h"
-#include "compose/stack.h"
 
 namespace terrace::cluster {
 
@@ -106,6 +106,20 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
                 fmt::format("\"terrace apps status {}\" lists its services.", app.name));
 }
 
+// Returns the warnings of separate copies, by service. The swarm leader checks the version that the scale meets.
+Result<std::map<std::string, std::string>> check_scaled_volumes(const Apps& apps, const AppReport& app,
+                                                                const ScaleChanges& changes) {
+  const std::optional<DeployedVersion> running = TRY(read_deployed(apps, app.name, app.version));
+  if (!running) return std::map<std::string, std::string>();
+  Scales scales = app.scales;
+  for (const auto& [service, count] : changes) {
+    scales.erase(service);
+    if (count) scales[service] = *count;
+  }
+  TRY(checked(app::check_sharing(app.name, running->composition, scales, {})));
+  return app::separate_copies_warnings(app.name, running->composition, scales);
+}
+
 }  // namespace
 
 Status<> check_not_half_restored(const AppsReport& all, const std::string& app, const std::string& harm) {
@@ -177,13 +191,15 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
     if (TRY(find_service(report, service))->phase == ServicePhase::kIdle && count)
       return refuse(fmt::format("{} of {} can't be scaled", service, app),
                     "It is a migration or has a schedule, and each of its runs is one task.");
+  }
+  const std::map<std::string, std::string> warnings = TRY(check_scaled_volumes(apps, report, changes));
+  for (const auto& [service, count] : changes) {
     const ServiceView& scaled = *TRY(find_service(report, service));
-    if (scaled.separate_volumes.empty()) continue;
-    if (count > 1U) apps.reporter.caution(compose::separate_copies_warning(service, scaled.separate_volumes));
-    if (count > std::max<uint64_t>(scaled.desired, 1))
+    if (warnings.contains(service)) apps.reporter.caution(warnings.at(service));
+    if (warnings.contains(service) && count > std::max<uint64_t>(scaled.desired, 1))
       TRY(consent.ask(apps.reporter, {"Scale", fmt::format("Do you really want to scale {} to {}?", service, *count),
                                       "A task on another node starts with an empty copy, and gets requests."}));
-    if (count > 0U && count < scaled.containers.size())
+    if (!scaled.separate_volumes.empty() && count > 0U && count < scaled.containers.size())
       apps.reporter.note(service +
                          " keeps its first copies. \"terrace apps volumes\" lists those that are no longer used.");
   }

@@ -7,7 +7,7 @@
 
 #include "app/admission/admission.h"
 #include "app/render/description.h"
-#include "app/volumes/users.h"
+#include "app/volumes/replicas.h"
 #include "base/json_fields.h"
 #include "cluster/apps/file_secrets.h"
 #include "cluster/apps/rotate.h"
@@ -91,7 +91,9 @@ class DeployChecks {
     facts.shared = TRY(find_shared_data(
         apps_, report_,
         {app_.name, composition_, plan_.running ? &plan_.running->composition : nullptr, app_.secrets}));
-    TRY(checked(app::admit(app_.name, composition_, facts)));
+    for (const auto& [name, build] : app_.package.builds.services) facts.built.insert(name);
+    const app::Composition next = with_sharing();
+    TRY(checked(app::admit(app_.name, next, facts)));
     for (const app::SharedUse& each : facts.shared) warn(each.problem().summary + ". " + each.problem().detail);
     if (apps_.cluster.values.all.empty()) {  // with -cluster, the nodes' system is unknown
       for (const AppProblem& each :
@@ -99,7 +101,7 @@ class DeployChecks {
         warn(each.summary + ". " + each.detail);
     }
     TRY(check_lost_listing());
-    warn_of_separate_copies();
+    for (const auto& [name, warning] : app::separate_copies_warnings(app_.name, next, scales_)) warn(warning);
     warn_of_volumes();
     TRY(check_stored_secrets());
     TRY(find_changed_secrets());
@@ -122,15 +124,16 @@ class DeployChecks {
 
   void warn(std::string text) { plan_.warn(apps_.reporter, std::move(text)); }
 
-  // The warnings of the files don't know the scales.
-  void warn_of_separate_copies() {
-    const app::VolumeUsers written = app::users_in(composition_, app_.name, {});
-    for (app::VolumeUser& user : app::users_in(composition_, app_.name, scales_)) {
-      std::erase_if(user.volumes, std::not_fn(app::is_named_volume));
-      if (user.volumes.empty() || user.wanted_nodes() == 1 || app::find_user(written, user.name)->wanted_nodes() > 1)
-        continue;
-      warn(compose::separate_copies_warning(user.name, user.volumes));
+  // Returns the version as the swarm leader will complete it.
+  app::Composition with_sharing() const {
+    VolumeLedger ledger;
+    for (const VolumeReport& each : report_.data.value_or(DataReport()).volumes) {
+      VolumeCopy& copy = ledger.copies.emplace_back(VolumeCopy{each.app, each.name, records::Place(each.instance)});
+      for (const std::string& service : each.services) copy.services[service] = 1;
     }
+    app::Composition next = composition_;
+    next.sharing = app::choose_sharing(app_.name, next, ledger);
+    return next;
   }
 
   void warn_of_volumes() {
@@ -198,6 +201,7 @@ Result<std::optional<DeployedVersion>> read_deployed(const Apps& apps, const std
   Result<app::Composition, AppProblem> composition =
       app::read_composition(app, stored->version.files, apps.variables(app));
   if (!composition.ok()) return std::optional<DeployedVersion>();
+  composition->sharing = stored->version.sharing;
   return std::optional(DeployedVersion{std::move(*stored), std::move(*composition)});
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "app/admission/admission.h"
+#include "app/volumes/replicas.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/apps/apps.h"
 
@@ -53,7 +54,13 @@ Status<AppProblem> check_as_listed(LocalApp& app, const Values* values) {
 
 Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables, const Values* values) {
   LocalApp app = TRY(folder.read(folder.new_name(variables), variables));
-  TRY(app::admit(app.name, app.package.composition, {}));
+  const Scales none;
+  app::AdmissionFacts facts{.scales = &none};
+  for (const auto& [name, build] : app.package.builds.services) facts.built.insert(name);
+  app.package.composition.sharing = app::choose_sharing(app.name, app.package.composition, {});
+  TRY(app::admit(app.name, app.package.composition, facts));
+  for (const auto& [name, warning] : app::separate_copies_warnings(app.name, app.package.composition, none))
+    app.package.warnings.push_back(warning);
   TRY(check_as_listed(app, values));
   // A deploy leaves a network or a port alone that the application has already.
   app::TakenAddresses taken = taken_addresses(values == nullptr ? Values() : *values);

@@ -303,6 +303,7 @@ class Restore {
   Status<> check_application() {
     use_own_images();
     composition_ = TRY(checked(app::read_composition(target_, application_.version.files, apps_.variables(target_))));
+    composition_.sharing = application_.version.sharing;
     app::AdmissionFacts facts = apps_.admission_facts(report_);
     facts.shared = TRY(find_shared_data(apps_, report_, {target_, composition_}));
     // check_shared_data() has the stricter rule for the source.
@@ -415,6 +416,7 @@ class Restore {
       return Failure{action_failed("Reading version " + deployed()->version, "it is missing or damaged in the bucket")};
     held_secrets_ = stored->version.secrets;
     composition_ = TRY(checked(app::read_composition(target_, stored->version.files, apps_.variables(target_))));
+    composition_.sharing = stored->version.sharing;
     return {};
   }
 

@@ -13,6 +13,7 @@
 #include "app/volumes/users.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
+#include "compose/labels.h"
 #include "docker/labels.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
@@ -64,6 +65,7 @@ void add_holds_and_locks(const AdditionFacts& facts, const AppServices& services
     if (user != nullptr) {
       addition.constraints = {hold_for(*user, facts.volumes)};
       addition.labels[kHeldLabel] = "1";
+      if (user->is_colocated) addition.labels[compose::kColocateLabel] = "true";
     }
     std::set<std::string> volumes = mounts_in(facts.app, facts.composition, service).volumes;
     if (volumes.empty() || service.is_idle()) continue;

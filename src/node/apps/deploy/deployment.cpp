@@ -9,6 +9,7 @@
 #include "app/parameters.h"
 #include "app/registry/ecr_login.h"
 #include "app/versions/migrations.h"
+#include "app/volumes/replicas.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/try.h"
@@ -52,6 +53,7 @@ Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::read(std::st
   Result<Composition, AppProblem> composition =
       read_composition(app, (*stored)->version.files, platform_variables(parts_.settings, listed));
   if (!composition.ok()) co_return Failure{permanent(composition.error())};
+  composition->sharing = (*stored)->version.sharing;
   co_return Loaded{
       std::move(**stored), std::move(*composition), listed == nullptr ? std::nullopt : std::optional(*listed), {}};
 }
@@ -113,6 +115,7 @@ Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, cons
                                                            const AppRecord& record) {
   const std::string& version = record.target.version;
   AdmissionFacts facts;
+  facts.scales = &record.target.scales;
   std::set<std::string> running;
   if (record.phase != AppPhase::kRollingBack) {
     for (const ServiceView& each : parts_.observed.services(app)) running.insert(each.version);
@@ -170,6 +173,7 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   }
   keep_running_digests(version, loaded->composition, running);
   choose_defaults(version, loaded->composition, running);
+  version.sharing = choose_sharing(app, loaded->composition, parts_.volumes);
   version.who = desired.who;
   version.time = desired.time;
   Result<std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
