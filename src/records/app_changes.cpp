@@ -24,6 +24,8 @@ void apply_version(DesiredApp& desired, const std::string& request, const NewVer
   desired.looks_up = version.looks_up;
   desired.migrates = version.migrates;
   desired.unlists = version.unlists;
+  desired.pull = version.pull;
+  desired.removed_version = version.removed_version;
   if (version.project) desired.project = version.project;
   if (version.remarks) desired.remarks = *version.remarks;
   if (!version.empty_volumes.empty()) desired.empty_volumes = {request, version.empty_volumes};
@@ -207,6 +209,8 @@ void describe(Fields& fields, NewVersion& version) {
   fields.optional("project", version.project);
   fields.optional("remarks", version.remarks);
   fields.optional("empty_volumes", version.empty_volumes);
+  fields.optional("pull", version.pull);
+  fields.optional("removed_version", version.removed_version);
 }
 
 void describe(Fields& fields, NewSecrets& secrets) {

@@ -25,6 +25,8 @@ struct NewVersion {
   std::optional<ProjectOrigin> project = {};  // nullopt keeps these two
   std::optional<std::set<std::string>> remarks = {};
   std::set<std::string> empty_volumes = {};
+  std::string pull = {};
+  std::string removed_version = {};
   bool operator==(const NewVersion&) const = default;
 };
 

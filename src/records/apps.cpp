@@ -72,6 +72,8 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
   fields.optional("defaults", version.defaults);
   fields.optional("ending", version.ending);
+  fields.optional("image_volumes", version.image_volumes);
+  fields.optional("looked_up", version.looked_up);
   fields.optional("sharing", version.sharing);
   fields.optional("first_starts", version.first_starts);
   fields.optional("sent_secrets", version.sent_secrets);
@@ -122,6 +124,8 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("joined", desired.joined);
   fields.optional("remarks", desired.remarks);
   fields.optional("secrets", desired.secrets);
+  fields.optional("pull", desired.pull);
+  fields.optional("removed_version", desired.removed_version);
 }
 
 void describe(Fields& fields, DoneService& service) {

@@ -27,8 +27,11 @@ using SecretVersions = std::map<std::string, std::string>;
 using PinnedImages = std::map<std::string, std::string>;
 // The architectures that each service's image is built for, as its registry names them. An unknown image has no entry.
 using ImageArchitectures = std::map<std::string, std::set<std::string>>;
+// The paths of an image's VOLUME instructions, and whether each has files.
+using VolumePaths = std::map<std::string, bool>;
 
-// One version of an application. What it deploys never changes. Before 0.4.0, it may lack the members from `secrets`.
+// One version of an application. What it deploys never changes, but for the mounts of app/volumes/image_volumes.h.
+// Before 0.4.0, it may lack the members from `secrets`.
 struct AppVersion {
   std::map<std::string, std::string> files;  // by path
   std::string who;
@@ -46,7 +49,9 @@ struct AppVersion {
   std::optional<SecretVersions> sent_secrets = {};
   // The services whose replicas share their volumes without a label. The swarm leader sets it with the images.
   std::set<std::string> sharing = {};
-  std::set<std::string> first_starts = {};  // the services that get time to fill a new volume
+  std::set<std::string> first_starts = {};                // the services that get time to fill a new volume
+  std::map<std::string, VolumePaths> image_volumes = {};  // by image with its digest; an unknown one has no entry
+  std::map<std::string, int64_t> looked_up = {};          // when a service got its digest, in seconds since 1970
 };
 
 inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer
@@ -113,6 +118,8 @@ struct DesiredApp {
   std::optional<JoinedDeploy> joined = {};    // the last one
   std::set<std::string> remarks = {};         // the hashes of those that the last deploy had about its files
   SecretVersions secrets = {};                // the swarm leader first replaces `version` by one that holds these
+  std::string pull = {};                      // of the look-up: the pull_policy of all services; may be empty
+  std::string removed_version = {};           // of the look-up: the last one, if the application was removed
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool needs_look_up() const { return looks_up || !secrets.empty(); }

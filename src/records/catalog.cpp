@@ -112,6 +112,12 @@ const Record<OutputRequest> kOutputRequest = declare_record<OutputRequest>(
     "etcd/apps/runs/{APP}/requests/{ID}.json", 4 * kKiB, "a request for a run's output", kDelete, RecordKind::kPassing);
 const Record<OutputPage> kOutputPage = declare_record<OutputPage>(
     "etcd/apps/runs/{APP}/output/{ID}.json", 8 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
+const Record<DigestRequest> kDigestRequest =
+    declare_record<DigestRequest>("etcd/apps/runs/{APP}/tags/{ID}.json", 256 * kKiB,
+                                  "a deploy's request for the digests of tags", kDelete, RecordKind::kPassing);
+const Record<DigestResponse> kDigestResponse =
+    declare_record<DigestResponse>("etcd/apps/runs/{APP}/digests/{ID}.json", 512 * kKiB, "the digests for that request",
+                                   kDelete, RecordKind::kPassing);
 const Record<CancelRequest> kAppCancel = declare_record<CancelRequest>(
     "etcd/apps/runs/{APP}/{ID}.cancel", 4 * kKiB, "`apps cancel` for a run or a deploy", kDelete, RecordKind::kPassing);
 const Record<LogRequest> kLogRequest = declare_record<LogRequest>(

@@ -12,6 +12,7 @@
 #include "records/disks.h"
 #include "records/etcd.h"
 #include "records/history.h"
+#include "records/image_digests.h"
 #include "records/logs.h"
 #include "records/machines.h"
 #include "records/record.h"
@@ -65,6 +66,8 @@ extern const Record<RunBook> kRunBook;
 extern const Record<RunRequest> kRunRequest;
 extern const Record<OutputRequest> kOutputRequest;
 extern const Record<OutputPage> kOutputPage;
+extern const Record<DigestRequest> kDigestRequest;
+extern const Record<DigestResponse> kDigestResponse;
 extern const Record<CancelRequest> kAppCancel;
 extern const Record<LogRequest> kLogRequest;
 extern const Record<LogResponse> kLogResponse;
