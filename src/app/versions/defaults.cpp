@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "app/versions/pairs.h"
+#include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/files.h"
@@ -23,6 +24,7 @@ using Json = nlohmann::json;
 // IPVS forgets a connection after 900 idle seconds, and Linux sends its first keepalive after 7,200.
 constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
 constexpr const char* kKeepaliveSeconds = "300";
+constexpr int kFirstStartMinutes = 30;
 
 // Returns all that Docker would replace a service's tasks for.
 Json task_of(const AppVersion& version, const Composition& composition, const std::string& name) {
@@ -119,7 +121,21 @@ void set_restart(const AppService& typed, bool may_end, Json& service) {
   }
 }
 
+// Without a test, Docker adds the setting to the image's own HEALTHCHECK, if it has one.
+void add_time_for_first_start(Json& service) {
+  const Json& check = object_at(service, "healthcheck");
+  if (!check.empty() && !has_health_check(service)) return;
+  const Result<Duration, std::string> stated = parse_duration(text_at(check, "start_period"));
+  if (!stated.ok() || *stated < std::chrono::minutes(kFirstStartMinutes))
+    service["healthcheck"]["start_period"] = std::to_string(kFirstStartMinutes) + "m";
+}
+
 }  // namespace
+
+bool has_same_task(const ReadVersion& before, const AppVersion& next, const Composition& composition,
+                   const std::string& name) {
+  return task_of(before.version, before.composition, name) == task_of(next, composition, name);
+}
 
 void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running) {
@@ -134,7 +150,7 @@ void choose_defaults(AppVersion& next, const Composition& composition,
     const bool is_new =
         before == nullptr || !services_of.at(before).contains(name) || services_of.at(before).at(name).is_idle();
     const bool is_untouched = !is_new && !before->version.defaults.contains(name) &&
-                              task_of(before->version, before->composition, name) == task_of(next, composition, name);
+                              has_same_task(*before, next, composition, name);
     if (is_untouched) continue;
     next.defaults.insert(name);
     if (!service.restart &&
@@ -151,6 +167,7 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
     add_keepalive(typed, service);
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
+    if (version.first_starts.contains(name)) add_time_for_first_start(service);
   }
 }
 

@@ -20,6 +20,10 @@ struct ReadVersion {
   Composition composition;
 };
 
+// Returns whether Docker would leave the tasks of a service that goes from `before` to `next`.
+bool has_same_task(const ReadVersion& before, const AppVersion& next, const Composition& composition,
+                   const std::string& name);
+
 // Sets the members `defaults` and `ending` of `next`, which has its images. `running` has the version of each service
 // that the application has now.
 void choose_defaults(AppVersion& next, const Composition& composition,

@@ -11,7 +11,7 @@ constexpr int kMaxVersionWrites = 5;
 
 bool contradicts(const AppVersion& stored, const AppVersion& next) {
   const bool runs_alike = stored.images == next.images && stored.defaults == next.defaults &&
-                          stored.ending == next.ending && stored.sharing == next.sharing;
+                          stored.ending == next.ending && stored.first_starts == next.first_starts && stored.sharing == next.sharing;
   return stored.secrets != next.secrets || (stored.images && next.images && !runs_alike);
 }
 
@@ -19,6 +19,7 @@ std::string complete_name(const AppVersion& version) {
   nlohmann::json parts{version_of(version.files), version.secrets, version.images.value_or(PinnedImages())};
   if (!version.defaults.empty()) parts.insert(parts.end(), {version.defaults, version.ending});
   if (!version.sharing.empty()) parts.push_back({{"sharing", version.sharing}});
+  if (!version.first_starts.empty()) parts.push_back({{"first_starts", version.first_starts}});
   return short_hash(json_text(parts));
 }
 

@@ -110,6 +110,14 @@ TaskSpec mounts_in(const std::string& app, const Composition& composition, const
   return parse_task_spec(spec);
 }
 
+std::set<std::string> written_volumes_of(const TaskSpec& task) {
+  std::set<std::string> volumes;
+  for (const Mount& mount : task.mounts) {
+    if (mount.holds_data && !mount.is_read_only) volumes.insert(mount.source.empty() ? mount.target : mount.source);
+  }
+  return volumes;
+}
+
 VolumeUsers users_in(const Composition& composition, const std::string& app, const Scales& scales) {
   std::vector<Service> services;
   for (const auto& [name, service] : read_services(composition)) {

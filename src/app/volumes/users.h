@@ -38,6 +38,8 @@ uint64_t wanted_replicas(const Service& service);
 
 // Returns the mounts of a version's service as Docker will have them.
 TaskSpec mounts_in(const std::string& app, const Composition& composition, const AppService& service);
+// Returns those of TaskSpec::volumes that the task can write to.
+std::set<std::string> written_volumes_of(const TaskSpec& task);
 
 // Return the users of an application: those in Docker, and those of a version.
 VolumeUsers users_in(const std::vector<Service>& services, const std::string& app);

@@ -1,6 +1,7 @@
 #include "cluster/apps/request_wait.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
 #include <set>
 #include <tuple>
@@ -146,6 +147,8 @@ class RequestWait {
     if (!app.waiting.empty()) say_once(app.waiting, obstacle_text(app.waiting));
     if (app.state == AppState::kDeploying && !app.failed.empty())
       say_once("back", fmt::format("Rolling back to version {} ({})", app.version, app.why));
+    for (const std::string& service : app.kept_services)
+      say_once("kept " + service, service + " keeps its new definition");
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
       if (run.kind != RunKind::kMigration || run.version != app.version) continue;
       if (run.is_active()) say_once(run.id, "Running the migration " + run.service);
@@ -198,7 +201,7 @@ void report_success(Reporter& reporter, const AppReport& app) {
                                   each.image, each.registry_error));
     using namespace warning_code;
     for (const char* code : {kNoServers, kClosedPort, kOneAddress, kRepeats, kServerDone, kVolumeLost, kVolumeSplit,
-                             kUnplaced, kImageVolume}) {
+                             kUnplaced, kCutOff, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
@@ -213,7 +216,16 @@ void report_success(Reporter& reporter, const AppReport& app) {
   for (const std::string& host : app.hosts()) reporter.say(fmt::format("Its address: https://{}/", host));
 }
 
+std::string mix_of(const AppReport& app) {
+  return fmt::format(
+      "The rollback has kept the new definition of {0}, because an older image may not read the files of a newer one. "
+      "The other services went back. This mix is version {1}, and the next failed deploy of {2} returns to it.",
+      fmt::join(app.kept_services, ", "), app.version, app.name);
+}
+
 std::string state_after_failure(const AppReport& app, const std::string& secret) {
+  if (!app.kept_services.empty())
+    return mix_of(app) + (app.state == AppState::kRolledBack ? "" : " It does not run either.");
   if (app.state != AppState::kFailed && app.rejected_secrets.contains(secret))
     return app.name + " runs with the earlier value again.";
   if (app.state == AppState::kRolledBack) return fmt::format("{} is back at version {}.", app.name, app.version);
@@ -259,7 +271,7 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
     return fail_with(Error::kOther, "Failed to restart " + app.name,
                      fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
                                  app.running(), app.desired(), app.name));
-  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty())
+  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty() && app.kept_services.empty())
     return fail_with(Error::kOther,
                      fmt::format("Failed to {} {}", request.verb.empty() ? "change" : request.verb, app.name),
                      fmt::format("{}The previous numbers of tasks{} were restored.", why,

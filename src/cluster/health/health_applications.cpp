@@ -135,6 +135,7 @@ class AppJudge {
         {warning_code::kServerDone, "has a server that has ended"},
         {warning_code::kStopped, "is stopped"},
         {warning_code::kImageVolume, "has data outside of its volumes"},
+        {warning_code::kCutOff, "has a volume that may be half filled"},
         {warning_code::kUnplaced, "has no node for its volumes"},
         {warning_code::kVolumeSplit, "has a split volume"},
         {warning_code::kVolumeLost, "has lost a volume"}};

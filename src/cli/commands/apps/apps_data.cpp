@@ -220,6 +220,19 @@ int create_volume_command(Context& context, const Arguments& arguments) {
   });
 }
 
+int keep_volume_command(Context& context, const Arguments& arguments) {
+  Flags flags("apps volumes keep [options] NAME VOLUME...",
+              "Accepts the files of new volumes whose first start was cut off, and repeats the deploy that has failed "
+              "for that. A database may lack what its init scripts had yet to load.");
+  AppsCommand command(context, flags);
+  command.add_wait_flags();
+  if (auto code = command.parse(arguments)) return *code;
+  const std::set<std::string> volumes(command.rest.begin() + 1, command.rest.end());
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    return command.await(apps, TRY(cluster::keep_volumes(apps, command.rest[0], volumes)));
+  });
+}
+
 int move_volume_command(Context& context, const Arguments& arguments) {
   std::vector<std::string> nodes;
   Flags flags("apps volumes move [options] VOLUME INSTANCE",
@@ -283,6 +296,7 @@ int recover_volumes_command(Context& context, const Arguments& arguments) {
 constexpr Command kVolumeCommands[] = {
     {"list", "List the volumes (the default)", list_volumes_command},
     {"create", "Start with an empty volume in place of earlier data", create_volume_command},
+    {"keep", "Go on with a volume whose first start was cut off", keep_volume_command},
     {"move", "Move a volume to another node", move_volume_command},
     {"recover", "Give up a disk, and continue from its snapshot", recover_volumes_command},
     {"delete", "Delete the files of a volume", delete_volume_command},

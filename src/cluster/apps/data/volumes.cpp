@@ -103,6 +103,24 @@ Result<std::optional<JobName>> same_move(const Apps& apps, const AppsReport& rep
   return same;
 }
 
+// Sends a deploy that may go on with these volumes as they are. Returns its ID.
+Result<std::string> deploy_with(Apps& apps, const AppReport& report, const std::set<std::string>& volumes,
+                                bool was_refused, const std::string& how) {
+  const std::string& app = report.name;
+  warn_of_half_restored(apps.reporter, &report);
+  const DesiredApp refused = TRY(apps.read_desired(app));
+  return apps.send_change(app, apps.new_change("deploy", how), [&](const DesiredApp& expected) -> Result<AppChange> {
+        if (expected.request != report.request || refused.request != report.request)
+          return refuse(app + " has got another request meanwhile",
+                        fmt::format("Run \"terrace apps status {}\".", app));
+        const DesiredApp& target = was_refused ? refused : expected;
+        const AppChange same = change_between(expected, target);
+        return AppChange{.version = NewVersion{.name = target.version, .migrates = true, .empty_volumes = volumes},
+                         .scales = same.scales,
+                         .unscaled = same.unscaled};
+      });
+}
+
 }  // namespace
 
 std::string whole_volume_name(const std::string& app, const std::string& given, const std::set<std::string>& names) {
@@ -210,20 +228,23 @@ Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std:
     apps.reporter.caution(
         fmt::format("{} has another copy of {}, which can take the place of the lost one.", each.instance, each.name));
   }
-  warn_of_half_restored(apps.reporter, &report);
-  const DesiredApp refused = TRY(apps.read_desired(app));
-  const std::string id =
-      TRY(apps.send_change(app, apps.new_change("deploy", how), [&](const DesiredApp& expected) -> Result<AppChange> {
-        if (expected.request != report.request || refused.request != report.request)
-          return refuse(app + " has got another request meanwhile",
-                        fmt::format("Run \"terrace apps status {}\".", app));
-        const DesiredApp& target = was_refused ? refused : expected;
-        const AppChange same = change_between(expected, target);
-        return AppChange{.version = NewVersion{.name = target.version, .migrates = true, .empty_volumes = volumes},
-                         .scales = same.scales,
-                         .unscaled = same.unscaled};
-      }));
+  const std::string id = TRY(deploy_with(apps, report, volumes, was_refused, how));
   return AppRequest{app, id, fmt::format("Deploying {} {}. Other volumes and backups stay", app, how)};
+}
+
+Result<AppRequest> keep_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names) {
+  const AppReport report = TRY(apps.report_of(TRY(data_report(apps, false)), app));
+  std::set<std::string> volumes;
+  for (const std::string& name : names) {
+    const std::string volume = whole_volume_name(app, name, report.cut_off_volumes);
+    if (!report.cut_off_volumes.contains(volume))
+      return refuse(fmt::format("{} has no volume {} whose first start was cut off", app, volume),
+                    fmt::format("Nothing was changed. Run \"terrace apps status {}\".", app));
+    volumes.insert(volume);
+  }
+  const std::string how = fmt::format("with the present files of {}", fmt::join(volumes, ", "));
+  const std::string id = TRY(deploy_with(apps, report, volumes, !report.failed.empty(), how));
+  return AppRequest{app, id, fmt::format("Deploying {} {}", app, how)};
 }
 
 }  // namespace terrace::cluster

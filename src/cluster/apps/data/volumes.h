@@ -24,5 +24,7 @@ Result<JobName> request_move(Apps& apps, const std::string& name, const std::str
 
 // Lets the application start with empty volumes. Repeats the rollout that was refused for them, if there was one.
 Result<AppRequest> create_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names);
+// Accepts the files of volumes whose first start was cut off, and repeats the deploy that has failed for that.
+Result<AppRequest> keep_volumes(Apps& apps, const std::string& app, const std::set<std::string>& names);
 
 }  // namespace terrace::cluster

@@ -92,6 +92,8 @@ void note_restored(VolumeLedger& ledger, const std::string& app, const RestoredC
   if (restored.is_new) copy->id = restored.id;
   if (saved < copy->born) copy->born = 0;
   copy->is_empty = false;
+  copy->first_start = FirstStart::kOver;
+  copy->first_task.clear();
   copy->since = now;
   copy->loss = copy->loss_request = "";
   ledger.deleted.erase(restored.name);

@@ -12,6 +12,7 @@
 #include "node/apps/deploy/half_restored.h"
 #include "node/apps/deploy/image_pulls.h"
 #include "node/apps/runs/unfinished_runs.h"
+#include "node/apps/volumes/first_starts.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -153,6 +154,13 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
     view.record = with_done_services(*record, view.services);
     const SecretVersions* versions = desired_.secret_versions(app);
     view.secrets = versions == nullptr ? record->secrets : *versions;
+    view.is_filling = !filling_services(volumes_, observed_.docker(), app).empty();
+    VolumeUsers users = users_in(observed_.docker().services, app);
+    std::erase_if(users, [&](const VolumeUser& each) { return std::ranges::count(record->services, each.name) == 0; });
+    for (const VolumeUser& user : users) {
+      if (!cut_off_volumes(volumes_, {user}).empty())
+        view.cut_off[user.name] = cut_off_advice(app, observed_.records(), cut_off_volumes(volumes_, users));
+    }
   }
   return view;
 }
@@ -211,6 +219,7 @@ Task<Status<>> Deployer::start(std::string app, AppStep step, bool is_stopped) {
   Task<void> work;
   if (step.move == AppMove::kDeploy) work = deploy(app, accepted(app), record, is_stopped);
   if (step.move == AppMove::kLookUp) work = look_up(app, accepted(app));
+  if (step.move == AppMove::kMix) work = mix(app, record);
   if (step.move == AppMove::kPrune) work = prune(app, record);
   if (step.move == AppMove::kRemove) work = remove(app);
   if (step.move == AppMove::kDeleteRecord) work = finish_removal(app);
@@ -223,17 +232,30 @@ Task<void> Deployer::run_in_background(Task<void> work) {
   is_busy_ = false;
 }
 
+// Notes the result of an attempt as an obstacle. `error` is null after a success.
+bool Deployer::must_repeat(const std::string& app, const DeploymentError* error) {
+  errors_.erase(app);
+  if (error == nullptr || !error->is_retryable) return false;
+  errors_[app] = error->why;
+  warnings_.warn("deploying " + app, error->why + "; retrying");
+  return true;
+}
+
 // A version that cannot be read is left to the deploy, which reports that.
 Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
   const Result<std::string, DeploymentError> found = co_await deployment_.look_up(app, desired);
-  errors_.erase(app);
-  if (!found.ok() && found.error().is_retryable) {
-    errors_[app] = found.error().why;
-    warnings_.warn("deploying " + app, found.error().why + "; retrying");
-    co_return;
-  }
+  if (must_repeat(app, found.ok() ? nullptr : &found.error())) co_return;
   const std::string version = found.ok() ? *found : desired.version;
   const Status<> written = co_await desired_.set_version(app, desired.request, version);
+  warnings_.check("deploying " + app, written);
+  if (written.ok()) hurry_();
+}
+
+Task<void> Deployer::mix(std::string app, AppRecord record) {
+  const Result<AppRecord, DeploymentError> mixed = co_await deployment_.mix(app, record);
+  if (must_repeat(app, mixed.ok() ? nullptr : &mixed.error())) co_return;
+  const AppRecord next = mixed.ok() ? *mixed : step_after_failure(record, mixed.error().why, now()).next;
+  const Status<> written = co_await observed_.write_record(app, next);
   warnings_.check("deploying " + app, written);
   if (written.ok()) hurry_();
 }
@@ -241,12 +263,7 @@ Task<void> Deployer::look_up(std::string app, DesiredApp desired) {
 Task<void> Deployer::deploy(std::string app, DesiredApp desired, AppRecord record, bool is_stopped) {
   record.listing = listing_of(app);  // also if the deploy fails, so that it is not repeated
   const Result<AppRecord, DeploymentError> deployed = co_await deployment_.deploy(app, desired, record, is_stopped);
-  errors_.erase(app);
-  if (!deployed.ok() && deployed.error().is_retryable) {
-    errors_[app] = deployed.error().why;
-    warnings_.warn("deploying " + app, deployed.error().why + "; retrying");
-    co_return;
-  }
+  if (must_repeat(app, deployed.ok() ? nullptr : &deployed.error())) co_return;
   if (!deployed.ok() && !deployed.error().is_unplaced) record.excused.clear();  // Docker may have changed some services
   if (!deployed.ok() && record.phase == AppPhase::kDeploying) record.missing_volumes = deployed.error().missing_volumes;
   const AppRecord next = deployed.ok() ? *deployed : step_after_failure(record, deployed.error().why, now()).next;

@@ -37,6 +37,7 @@ class Deployer {
         docker_(parts.docker),
         stacks_(parts.stacks),
         deployment_(parts),
+        volumes_(parts.volumes),
         desired_(desired),
         observed_(observed),
         log_(parts.log),
@@ -60,7 +61,9 @@ class Deployer {
   Task<void> run_in_background(Task<void> work);
   Task<void> keep_running_images(std::string app);
   Task<void> record_good_version(std::string app, std::string version);
+  bool must_repeat(const std::string& app, const DeploymentError* error);
   Task<void> look_up(std::string app, DesiredApp desired);
+  Task<void> mix(std::string app, AppRecord record);
   Task<void> deploy(std::string app, DesiredApp desired, AppRecord record, bool is_stopped);
   Task<void> prune(std::string app, AppRecord record);
   Task<void> remove(std::string app);
@@ -79,6 +82,7 @@ class Deployer {
   DockerEngine& docker_;
   const StackSettings& stacks_;
   AppDeployment deployment_;
+  const VolumeLedger& volumes_;
   DesiredState& desired_;
   ObservedState& observed_;
   Log& log_;

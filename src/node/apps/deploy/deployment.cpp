@@ -16,7 +16,9 @@
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/deploy/additions.h"
+#include "node/apps/deploy/first_start_time.h"
 #include "node/apps/deploy/image_pulls.h"
+#include "node/apps/deploy/rollback.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/registry/images.h"
 #include "node/apps/tasks/public_services.h"
@@ -173,12 +175,38 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   }
   keep_running_digests(version, loaded->composition, running);
   choose_defaults(version, loaded->composition, running);
+  version.first_starts = first_starts_of(app, version, loaded->composition, running);
   version.sharing = choose_sharing(app, loaded->composition, parts_.volumes);
   version.who = desired.who;
   version.time = desired.time;
   Result<std::string> name = co_await add_version(parts_.store, app, desired.version, std::move(version));
   if (!name.ok()) co_return Failure{retryable(name.error().message)};
   co_return std::move(*name);
+}
+
+Task<Result<AppRecord, DeploymentError>> AppDeployment::mix(std::string app, AppRecord record) {
+  const std::vector<ServiceView> ahead = services_ahead(record, parts_.observed.services(app));
+  std::set<std::string> names = {record.good.version};
+  for (const ServiceView& each : ahead) names.insert(each.version);
+  const Result<std::map<std::string, ReadVersion>, DeploymentError> versions = co_await read_versions(app, names);
+  if (!versions.ok()) co_return Failure{versions.error()};
+  record.kept.emplace();
+  if (!versions->contains(record.good.version)) co_return record;  // its deploy reports that
+  const RollbackChoice choice = choose_rollback(app, record, ahead, *versions);
+  record.reverted = choice.reverted;
+  Result<MixedVersion, AppProblem> mixed = mixed_version(app, versions->at(record.good.version), choice.kept);
+  if (!mixed.ok()) co_return Failure{permanent(mixed.error())};
+  if (mixed->kept.empty()) co_return record;
+  mixed->version.who = kAutomatic;
+  mixed->version.time = rfc3339(std::chrono::seconds(record.since));
+  const std::string name = version_of(mixed->version.files);
+  const Result<std::string> stored = co_await add_version(parts_.store, app, name, std::move(mixed->version));
+  if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
+  record.kept = std::move(mixed->kept);
+  record.target.version = record.good.version = *stored;
+  record.is_wave = false;
+  record.waits.reset();
+  co_return record;
 }
 
 Task<Status<>> AppDeployment::keep_running_images(std::string app, std::string version) {

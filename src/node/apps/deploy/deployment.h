@@ -46,6 +46,9 @@ class AppDeployment {
 
   // Gives the desired version its new secrets, looks up its tags, and chooses its defaults. Returns the result's name.
   Task<Result<std::string, DeploymentError>> look_up(std::string app, DesiredApp desired);
+  // Chooses the services that a rollback keeps. If there are any, stores the mix, which the returned record has as its
+  // target and as its good version.
+  Task<Result<AppRecord, DeploymentError>> mix(std::string app, AppRecord record);
   // Adds the digests that Docker runs, and their architectures, to a version that was deployed before 0.4.0.
   Task<Status<>> keep_running_images(std::string app, std::string version);
   // Deploys those services of the record's target that wait for no other. Returns the record, updated with the

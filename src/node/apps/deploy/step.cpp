@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "node/apps/deploy/rollback.h"
 #include "node/apps/runs/start_order.h"
 #include "node/apps/runs/unfinished_runs.h"
 
@@ -109,22 +110,30 @@ SecretVersions replaced_secrets(const AppRecord& record) {
   return replaced;
 }
 
+void forget_failure(AppRecord& record) {
+  record.failed.clear();
+  record.why.clear();
+  record.failed_task.clear();
+  record.failed_run.clear();
+  record.failed_service.clear();
+  record.kept.reset();
+  record.reverted.clear();
+}
+
 AppStep succeeded(AppRecord record, int64_t now) {
   const bool is_rolled_back = !record.failed.empty() && record.failed != record.target.version;
   AppPhase phase = AppPhase::kRolledBack;
   record.retries = 0;
   record.waits.reset();
   record.changed.clear();
+  record.reverted.clear();
   std::erase_if(record.done, [&](const DoneService& each) {
     return !record.fingerprints.contains(each.name) || record.fingerprints.at(each.name) != each.fingerprint;
   });
   if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
     phase = AppPhase::kRunning;
     record.good = record.target;
-    record.failed.clear();
-    record.why.clear();
-    record.failed_task.clear();
-    record.failed_run.clear();
+    forget_failure(record);
   }
   return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
 }
@@ -148,8 +157,9 @@ const ServiceView* unreachable_service(const AppView& view) {
   return found == view.services.end() ? nullptr : &*found;
 }
 
-// Returns whether the rollout has changed the service to something that has not run before.
+// Returns whether the rollout has changed the service to something that has not run before, or not on these files.
 bool is_on_trial(const AppRecord& record, const ServiceView& service) {
+  if (record.phase == AppPhase::kRollingBack) return record.reverted.contains(service.name);
   return record.phase == AppPhase::kDeploying && record.changed.contains(service.name) &&
          (record.target.version != record.good.version || !replaced_secrets(record).empty());
 }
@@ -218,19 +228,37 @@ AppStep watch_rollback_order(const AppView& view) {
   return start_what_is_due(view);
 }
 
+AppStep fail_for(const AppView& view, const ServiceView& service, std::string why) {
+  const AppRecord& record = *view.record;
+  for (const ServiceView& each : view.services) {
+    if (!record.reverted.contains(each.name) || runs(each) || record.retries > 0) continue;
+    why += (why.ends_with('.') ? " " : ". ") + old_image_advice(record, each.name);
+  }
+  return step_after_failure(record, why, view.now, service);
+}
+
 // Returns the step after a service or an alarm has failed the rollout.
 std::optional<AppStep> step_if_failed(const AppView& view) {
   const AppRecord& record = *view.record;
-  if (!view.alarm.empty())
-    return step_after_failure(record, fmt::format("the alarm {} was triggered", view.alarm), view.now);
+  if (!view.alarm.empty()) {
+    const auto watched = std::ranges::find(view.services, view.alarm, &ServiceView::alarm);
+    return fail_for(view, watched == view.services.end() ? ServiceView() : *watched,
+                    fmt::format("the alarm {} was triggered", view.alarm));
+  }
+  const bool is_asked_for = record.phase == AppPhase::kDeploying && record.is_requested && view.desired->job != record.request;
+  for (const ServiceView& each : view.services) {
+    if (!is_asked_for || !view.cut_off.contains(each.name)) continue;
+    const std::string cause = each.last_error.empty() ? "" : fmt::format("{}: {}. ", each.name, each.last_error);
+    return fail_for(view, each, cause + view.cut_off.at(each.name));
+  }
   for (const ServiceView& each : view.services) {
     const bool has_crashed = each.has_crashed && each.phase == ServicePhase::kStarting && !each.why.empty();
     if (is_judged(record, each) && (each.phase == ServicePhase::kFailed || (has_crashed && is_on_trial(record, each))))
-      return step_after_failure(record, fmt::format("{}: {}", each.name, each.why), view.now, each.failed_task);
+      return fail_for(view, each, fmt::format("{}: {}", each.name, each.why));
   }
   const ServiceView* looping = crash_looping_service(view);
   if (looping == nullptr) return std::nullopt;
-  return step_after_failure(record, fmt::format("{}: {}", looping->name, looping->why), view.now, looping->failed_task);
+  return fail_for(view, *looping, fmt::format("{}: {}", looping->name, looping->why));
 }
 
 // Returns the step while a service of the rollout does not run.
@@ -238,17 +266,23 @@ std::optional<AppStep> step_if_starting(const AppView& view) {
   const AppRecord& record = *view.record;
   std::string waiting =
       is_in_docker(record, view.services) ? "" : "one of its services was changed or removed outside of terrace";
-  std::string task;
+  ServiceView late;
   for (const ServiceView& each : view.services) {
     const bool is_young = is_on_trial(record, each) && std::chrono::seconds(view.now) < each.watched_until;
     if (!is_judged(record, each) || (runs(each) && !is_young)) continue;
     waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
                           each.why.empty() ? "" : ": " + each.why);
-    task = each.failed_task;
+    late = each;
   }
   if (waiting.empty()) return std::nullopt;
-  if (view.now - record.since < kRolloutTimeoutSeconds) return AppStep{};
-  return step_after_failure(record, waiting, view.now, task);
+  const int64_t elapsed = view.now - record.since;
+  // The health check limits a first start. The rest of the rollout needs time after it.
+  if (view.is_filling && record.phase == AppPhase::kDeploying && elapsed >= kRolloutTimeoutSeconds / 2) {
+    AppRecord next = record;
+    next.since = view.now;
+    return AppStep{AppMove::kWriteRecord, std::move(next)};
+  }
+  return elapsed < kRolloutTimeoutSeconds ? AppStep{} : fail_for(view, late, waiting);
 }
 
 // All services of the whole version run.
@@ -259,7 +293,7 @@ AppStep watch_ports_and_alarms(const AppView& view) {
     return is_judged(record, each) && !each.alarm.empty() && std::chrono::seconds(elapsed) < each.watch;
   });
   if (const ServiceView* closed = unreachable_service(view); closed != nullptr && !waits_for_proxies(view))
-    return step_after_failure(record, closed->name + ": " + view.closed_ports.at(closed->name), view.now);
+    return fail_for(view, *closed, closed->name + ": " + view.closed_ports.at(closed->name));
   if (!is_watched && !view.unread_alarm.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, view.unread_alarm, view.now);
   return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
@@ -324,7 +358,7 @@ bool rolls_out_requested_secret(const AppView& view) {
 
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
 bool runs_after_all(const AppView& view) {
-  return is_in_docker(*view.record, view.services) && unreachable_service(view) == nullptr &&
+  return is_in_docker(*view.record, view.services) && unreachable_service(view) == nullptr && view.cut_off.empty() &&
          std::all_of(view.services.begin(), view.services.end(), [&](const ServiceView& each) {
            const bool is_young = std::chrono::seconds(view.now) < each.watched_until;
            return !is_judged(*view.record, each) || (runs(each) && !is_young && each.alarm.empty());
@@ -356,9 +390,72 @@ AppStep retry(AppRecord record, int64_t now) {
   return deploy(std::move(record), target, rolls_back ? AppPhase::kRollingBack : AppPhase::kDeploying, now);
 }
 
+AppStep plain_step(const AppView& view) {
+  if (!view.desired) return {};
+  const DesiredApp& desired = *view.desired;
+  if (desired.is_removed) {
+    if (!view.record && view.services.empty()) return {};
+    AppRecord record = view.record.value_or(AppRecord{});
+    if (record.phase != AppPhase::kRemoving) record.since = view.now;
+    record.request = desired.request;
+    record.phase = AppPhase::kRemoving;
+    record.stage = AppStage::kWhole;
+    record.is_wave = false;
+    record.waits.reset();
+    // Docker would give the subnet of such a task's network to another application.
+    if (view.has_live_runs)
+      return view.record == record ? AppStep{} : AppStep{AppMove::kWriteRecord, std::move(record)};
+    return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
+  }
+  // A later request waits until the migrations have ended.
+  if (view.record && view.record->stage == AppStage::kMigrations) return continue_rollout(view);
+  // A rollout can fail while one of its migrations runs.
+  const bool migrates = view.runs != nullptr && has_active_migration(*view.runs, view.name);
+  if (!view.record || (view.record->request != desired.request && !migrates)) {
+    if (desired.needs_look_up()) return {AppMove::kLookUp, {}};
+    AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
+    record.request = desired.request;
+    if (view.record && rolls_out_requested_secret(view)) return {AppMove::kWriteRecord, std::move(record)};
+    forget_failure(record);
+    record.missing_volumes.clear();
+    record.is_requested = true;
+    record.retries = 0;
+    if (desired.empty_volumes && desired.empty_volumes->request == desired.request) record.done.clear();
+    record.stage = desired.migrates && !view.is_stopped ? AppStage::kDependencies : AppStage::kWhole;
+    return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
+  }
+  const AppRecord& record = *view.record;
+  const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
+  if (is_in_progress(record.phase)) return continue_rollout(view);
+  if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
+  if (record.phase == AppPhase::kFailed && is_due_for_retry(view)) return retry(record, view.now);
+  const bool has_new_listing = record.listing != view.listing;
+  // Otherwise a failed version is not retried, unless it ran before, and the swarm or its listing is new.
+  if (record.phase == AppPhase::kFailed &&
+      (record.good != record.target || (!view.services.empty() && !has_new_listing)))
+    return {};
+  const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
+  if (is_in_docker(record, view.services) && !has_new_secret && !has_new_listing)
+    return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
+  const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
+  return deploy(with_starting_point(record, view.services), record.target, phase, view.now);
+}
+
+// Docker gets nothing of a rollback before the record says which services it keeps.
+AppStep after_choice(const AppView& view, AppStep step) {
+  const AppRecord& next = step.next;
+  if (step.move != AppMove::kDeploy || next.phase != AppPhase::kRollingBack || next.kept) return step;
+  const std::vector<ServiceView> ahead = services_ahead(next, view.services);
+  if (ahead.empty()) return step;
+  const bool waits =
+      view.now - next.since < kRollbackWaitSeconds && has_undecided_service(next, ahead, std::chrono::seconds(view.now));
+  if (waits && next == view.record) return {};
+  return {waits ? AppMove::kWriteRecord : AppMove::kMix, std::move(step.next)};
+}
+
 }  // namespace
 
-AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task) {
+AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const ServiceView& service) {
   AppRecord failed = record;
   const bool is_partial = record.is_partial();
   const SecretVersions replaced = replaced_secrets(record);
@@ -369,7 +466,8 @@ AppStep step_after_failure(const AppRecord& record, const std::string& why, int6
   if (record.phase != AppPhase::kRollingBack) {
     failed.failed = record.target.version;
     failed.why = why;
-    failed.failed_task = task;
+    failed.failed_task = service.failed_task;
+    failed.failed_service = service.name;
     if (!record.good.version.empty() && (record.good != record.target || (is_partial && replaced.empty())))
       return deploy(std::move(failed), record.good, AppPhase::kRollingBack, now);
   } else {
@@ -439,57 +537,7 @@ void note_rendering(AppRecord& record, const Rendering& rendering) {
 }
 
 AppStep next_step(const AppView& view) {
-  if (!view.desired) return {};
-  const DesiredApp& desired = *view.desired;
-  if (desired.is_removed) {
-    if (!view.record && view.services.empty()) return {};
-    AppRecord record = view.record.value_or(AppRecord{});
-    if (record.phase != AppPhase::kRemoving) record.since = view.now;
-    record.request = desired.request;
-    record.phase = AppPhase::kRemoving;
-    record.stage = AppStage::kWhole;
-    record.is_wave = false;
-    record.waits.reset();
-    // Docker would give the subnet of such a task's network to another application.
-    if (view.has_live_runs)
-      return view.record == record ? AppStep{} : AppStep{AppMove::kWriteRecord, std::move(record)};
-    return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
-  }
-  // A later request waits until the migrations have ended.
-  if (view.record && view.record->stage == AppStage::kMigrations) return continue_rollout(view);
-  // A rollout can fail while one of its migrations runs.
-  const bool migrates = view.runs != nullptr && has_active_migration(*view.runs, view.name);
-  if (!view.record || (view.record->request != desired.request && !migrates)) {
-    if (desired.needs_look_up()) return {AppMove::kLookUp, {}};
-    AppRecord record = with_starting_point(view.record.value_or(AppRecord{}), view.services);
-    record.request = desired.request;
-    if (view.record && rolls_out_requested_secret(view)) return {AppMove::kWriteRecord, std::move(record)};
-    record.failed.clear();
-    record.why.clear();
-    record.failed_task.clear();
-    record.failed_run.clear();
-    record.missing_volumes.clear();
-    record.is_requested = true;
-    record.retries = 0;
-    if (desired.empty_volumes && desired.empty_volumes->request == desired.request) record.done.clear();
-    record.stage = desired.migrates && !view.is_stopped ? AppStage::kDependencies : AppStage::kWhole;
-    return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
-  }
-  const AppRecord& record = *view.record;
-  const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
-  if (is_in_progress(record.phase)) return continue_rollout(view);
-  if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
-  if (record.phase == AppPhase::kFailed && is_due_for_retry(view)) return retry(record, view.now);
-  const bool has_new_listing = record.listing != view.listing;
-  // Otherwise a failed version is not retried, unless it ran before, and the swarm or its listing is new.
-  if (record.phase == AppPhase::kFailed &&
-      (record.good != record.target || (!view.services.empty() && !has_new_listing)))
-    return {};
-  const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
-  if (is_in_docker(record, view.services) && !has_new_secret && !has_new_listing)
-    return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
-  const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
-  return deploy(with_starting_point(record, view.services), record.target, phase, view.now);
+  return after_choice(view, plain_step(view));
 }
 
 }  // namespace terrace::node

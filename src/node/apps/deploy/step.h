@@ -30,11 +30,15 @@ struct AppView {
   std::map<std::string, std::string> closed_ports = {};  // ObservedState::closed_ports()
   bool has_live_runs = false;
   bool is_stopped = false;  // its rollouts start no task and no migration
+  bool is_filling = false;  // a task is in its first start on a new volume
+  // The services whose volumes may be half filled, each with cut_off_advice().
+  std::map<std::string, std::string> cut_off = {};
 };
 
 enum class AppMove : uint8_t {
   kNothing,
   kLookUp,        // look up the tags of a new request; `next` is not used
+  kMix,           // choose the services that the rollback of `next` keeps
   kDeploy,        // submit `next.target` to Docker
   kWriteRecord,   // only write `next`
   kPrune,         // write `next`, then remove what its target does not use
@@ -53,8 +57,9 @@ AppStep next_step(const AppView& view);
 AppRecord with_done_services(AppRecord record, const std::vector<ServiceView>& services);
 
 // Returns the step after the target of `record` has failed: a rollback to the last good version, then one to its
-// values of secrets, or else the phase kFailed. `task` is the one that has failed, if there is one.
-AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now, const std::string& task = "");
+// values of secrets, or else the phase kFailed. `service` is the one that has failed, if there is one.
+AppStep step_after_failure(const AppRecord& record, const std::string& why, int64_t now,
+                           const ServiceView& service = {});
 
 // Returns the services that a rendering would change or start, or that are still starting.
 std::set<std::string> changing_services(const AppRecord& record, const Rendering& rendering,

@@ -60,6 +60,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.failed_task = record.failed_task;
   report.failed_run = record.failed_run;
   report.missing_volumes = record.missing_volumes;
+  report.kept_services = record.kept.value_or(std::set<std::string>());
   report.scales = record.target.scales;
   report.restarts = record.target.restarts;
   if (desired.maintenance) report.maintenance_id = desired.maintenance->change.id;

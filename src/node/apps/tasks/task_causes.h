@@ -15,6 +15,9 @@ inline constexpr const char* kEndedWithNode = "its node has restarted";
 // Returns whether an inspected container was still running when its node went down. `booted` is from boot_time().
 bool has_ended_with_node(const nlohmann::json& container, Duration booted);
 
+// Returns whether Docker has stopped a task for its health check.
+bool is_ended_by_check(const SwarmTask& task);
+
 // Changes the errors of the tasks, adds what their nodes report, and sets DockerView::awaiting_causes. `now` is wall
 // time.
 void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration now);

@@ -36,6 +36,7 @@ struct PlacementRequest {
   bool is_change = false;  // an operator's, which a renamed volume or a folder left behind can still stop
   std::map<std::string, uint64_t> restored = {};  // the sizes of the new volumes that a restore is about to fill
   std::set<std::string> external = {};
+  std::set<std::string> accepted = {};  // may be used, although their first start was cut off
 };
 
 std::vector<Obstacle> place_groups(const VolumeView& view, const PlacementRequest& request, VolumeLedger& ledger);

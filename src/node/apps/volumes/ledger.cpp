@@ -7,6 +7,7 @@
 #include "app/volumes/copies.h"
 #include "base/age.h"
 #include "node/apps/volumes/disk_places.h"
+#include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/homes.h"
 #include "node/apps/volumes/known_data.h"
 
@@ -266,6 +267,7 @@ Obstacles update_ledger(const VolumeView& view, const DataBook* book, VolumeLedg
     take_over_obsolete(ledger, book->obsolete, view.now);
     follow_fills(*book, ledger);
   }
+  follow_first_starts(view, ledger);
   compare_inventories(view, follow_tasks(view, ledger), ledger);
   follow_terminations(view, ledger);
   Obstacles obstacles;

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/shell.h"
+#include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/known_data.h"
 
 namespace terrace::node {
@@ -52,6 +53,17 @@ RolloutRefusal missing_data_refusal(const std::string& app, const Obstacle& miss
   return {.why = why, .missing_volumes = missing.volumes};
 }
 
+Result<VolumeLedger, RolloutRefusal> unless_cut_off(const VolumeView& view, const PlacementRequest& request,
+                                                    VolumeLedger ledger) {
+  for (VolumeCopy& copy : ledger.copies) {
+    if (copy.app == request.app && copy.first_start == FirstStart::kCutOff && request.accepted.contains(copy.name))
+      copy.first_start = FirstStart::kOver;
+  }
+  const std::set<std::string> volumes = cut_off_volumes(ledger, request.users);
+  if (volumes.empty() || !request.is_change) return ledger;
+  return Failure{RolloutRefusal{cut_off_advice(request.app, view.records, volumes)}};
+}
+
 }  // namespace
 
 PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
@@ -61,6 +73,7 @@ PlacementRequest placement_request(const std::string& app, const Composition& co
   // The consent ends with its rollout. A new swarm deploys the same request again.
   if (desired.empty_volumes && desired.empty_volumes->request == record.request && record.is_requested)
     request.empty_volumes = desired.empty_volumes->names;
+  if (!record.waits) request.accepted = request.empty_volumes;  // a later part may follow a new first start
   // A restore first deploys an application without tasks, and then brings its volumes.
   const bool awaits_restore = desired.job == record.request && !desired.migrates;
   request.is_change = record.is_requested && !awaits_restore;
@@ -93,7 +106,7 @@ Result<VolumeLedger, RolloutRefusal> place_rollout(const VolumeView& view, Volum
     }
   }
   if (wait) return Failure{*wait};
-  if (!missing) return ledger;
+  if (!missing) return unless_cut_off(view, request, std::move(ledger));
   const bool can_restore =
       view.services_of(request.app).empty() || std::ranges::includes(volumes_of(running), missing->volumes);
   missing->volumes.insert(request.empty_volumes.begin(), request.empty_volumes.end());  // none was created

@@ -7,6 +7,7 @@
 
 #include "app/volumes/copies.h"
 #include "compose/labels.h"
+#include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/rollout.h"
 
 namespace terrace::node {
@@ -49,6 +50,8 @@ void explain_split(ServiceView& service, const VolumeLedger& ledger, const std::
 
 void explain_copies(ServiceView& service, const VolumeUser& user, const VolumeView& view, const VolumeLedger& ledger) {
   const bool waits = service.phase == ServicePhase::kStarting && service.running < service.desired;
+  if (const std::set<std::string> cut_off = cut_off_volumes(ledger, {user}); !cut_off.empty())
+    service.warnings[warning_code::kCutOff] = cut_off_advice(user.app, view.records, cut_off);
   for (const std::string& volume : user.volumes) {
     if (!user.is_colocated && is_named_volume(volume)) service.separate_volumes.insert(volume);
     if (is_split(ledger, user.app, volume)) explain_split(service, ledger, user.app, volume);
@@ -82,7 +85,10 @@ void explain_volumes(AppReport& app, const VolumeView& view, const VolumeLedger&
   for (const VolumeCopy& copy : ledger.copies) {
     if (copy.app == app.name && copy.is_lost() && volumes_of(users).contains(copy.name))
       app.awaited_volumes.insert(copy.name);
+    if (copy.belongs_to(app.name) && copy.is_live() && copy.first_start == FirstStart::kCutOff)
+      app.cut_off_volumes.insert(copy.name);
   }
+  const std::map<std::string, std::string> filling = filling_services(ledger, view.docker, app.name);
   for (ServiceView& service : app.services) {
     if (const std::set<std::string> paths = image_volumes_of(view.reports, app.name + "_" + service.name);
         !paths.empty())
@@ -91,6 +97,8 @@ void explain_volumes(AppReport& app, const VolumeView& view, const VolumeLedger&
           "Copy them out with \"terrace apps exec\", and then mount a volume at exactly that path. If the files don't "
           "matter, give it the label {}: \"true\".",
           service.name, fmt::join(paths, ", "), compose::kDisposableLabel);
+    if (filling.contains(service.name) && service.why.empty())
+      service.why = fmt::format("its first start on {} goes on until its health check passes", filling.at(service.name));
     if (const VolumeUser* user = find_user(users, service.name)) explain_copies(service, *user, view, ledger);
     for (const Obstacle& obstacle : obstacles) {
       if (obstacle.services.contains(service.name)) explain_obstacle(service, ledger, app.name, obstacle);

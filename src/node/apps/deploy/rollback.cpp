@@ -1,0 +1,88 @@
+#include "node/apps/deploy/rollback.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "app/volumes/users.h"
+#include "compose/official_images.h"
+#include "node/apps/tasks/volumes.h"
+
+namespace terrace::node {
+
+namespace {
+
+// A service that is still starting, without any error, may be converting its files right now.
+bool may_be_kept(const AppRecord& record, const ServiceView& service) {
+  const bool starts_well = service.phase == ServicePhase::kStarting && service.why.empty();
+  return compose::is_official_image(service.image) && service.name != record.failed_service && service.desired > 0 &&
+         (service.phase == ServicePhase::kRunning || starts_well);
+}
+
+std::set<std::string> written_volumes(const std::string& app, const ReadVersion& version, const AppService& service) {
+  return written_volumes_of(mounts_in(app, version.composition, service));
+}
+
+std::string pinned_image(const ReadVersion& version, const std::string& name, const AppService& service) {
+  const std::optional<PinnedImages>& images = version.version.images;
+  return images && images->contains(name) ? images->at(name) : service.image;
+}
+
+// Returns the service of the good version that would take the place of `name`, or an empty string. One with other
+// volumes finds its files as it has left them.
+std::string predecessor_of(const std::string& app, const ReadVersion& good, const ReadVersion& next,
+                           const std::string& name) {
+  const AppServices before = read_services(good.composition), after = read_services(next.composition);
+  const std::set<std::string> volumes = written_volumes(app, next, after.at(name));
+  for (const auto& [other, service] : before) {
+    const std::set<std::string> old = written_volumes(app, good, service);
+    const bool is_renamed = !before.contains(name) && !after.contains(other) && !service.is_idle();
+    if (other == name && old.empty() && !volumes.empty()) return other;
+    if ((other == name || is_renamed) && overlap(old, volumes)) return other;
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<ServiceView> services_ahead(const AppRecord& record, std::vector<ServiceView> services) {
+  std::erase_if(services,
+                [&](const ServiceView& each) { return !each.has_volumes || each.version == record.good.version; });
+  return services;
+}
+
+bool has_undecided_service(const AppRecord& record, const std::vector<ServiceView>& ahead, Duration now) {
+  return std::ranges::any_of(ahead, [&](const ServiceView& each) {
+    return may_be_kept(record, each) && !record.excused.contains(each.name) &&
+           (each.phase == ServicePhase::kStarting || now < each.watched_until);
+  });
+}
+
+RollbackChoice choose_rollback(const std::string& app, const AppRecord& record, const std::vector<ServiceView>& ahead,
+                               const std::map<std::string, ReadVersion>& versions) {
+  const ReadVersion& good = versions.at(record.good.version);
+  const AppServices before = read_services(good.composition);
+  RollbackChoice choice;
+  for (const ServiceView& each : ahead) {
+    if (!versions.contains(each.version)) continue;
+    const ReadVersion& next = versions.at(each.version);
+    const AppServices after = read_services(next.composition);
+    const std::string name = after.contains(each.name) ? predecessor_of(app, good, next, each.name) : "";
+    if (name.empty()) continue;
+    if (may_be_kept(record, each)) {
+      choice.kept[name] = {&next, each.name};
+    } else if (pinned_image(good, name, before.at(name)) != pinned_image(next, each.name, after.at(each.name))) {
+      choice.reverted.insert(name);
+    }
+  }
+  return choice;
+}
+
+std::string old_image_advice(const AppRecord& record, const std::string& service) {
+  return fmt::format(
+      "{0} does not start on its old image. The image of version {1} may have converted the files in its volume. To go "
+      "forward, keep the new image of {0} in your files, correct the first failure, and deploy again.",
+      service, record.failed);
+}
+
+}  // namespace terrace::node
