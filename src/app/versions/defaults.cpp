@@ -149,8 +149,8 @@ void choose_defaults(AppVersion& next, const Composition& composition,
     const ReadVersion* before = running.contains(name) ? running.at(name) : nullptr;
     const bool is_new =
         before == nullptr || !services_of.at(before).contains(name) || services_of.at(before).at(name).is_idle();
-    const bool is_untouched = !is_new && !before->version.defaults.contains(name) &&
-                              has_same_task(*before, next, composition, name);
+    const bool is_untouched =
+        !is_new && !before->version.defaults.contains(name) && has_same_task(*before, next, composition, name);
     if (is_untouched) continue;
     next.defaults.insert(name);
     if (!service.restart &&

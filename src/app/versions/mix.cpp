@@ -41,7 +41,8 @@ Json meaning_of(const ReadVersion& version, const std::string& part, const std::
   const Json& all = object_at(composition.document, part.c_str());
   if (!all.contains(key)) return nullptr;
   Json meaning = Json::array({all.at(key)});
-  if (part == "configs" && composition.configs.contains(key)) meaning.push_back(short_hash(composition.configs.at(key)));
+  if (part == "configs" && composition.configs.contains(key))
+    meaning.push_back(short_hash(composition.configs.at(key)));
   return meaning;
 }
 
@@ -72,7 +73,8 @@ void copy_entry(const std::map<std::string, T>& from, const std::string& source,
 }
 
 template <typename T>
-void copy_entry(const std::optional<T>& from, const std::string& source, std::optional<T>& to, const std::string& name) {
+void copy_entry(const std::optional<T>& from, const std::string& source, std::optional<T>& to,
+                const std::string& name) {
   if (from && !to) to.emplace();
   if (to) copy_entry(from.value_or(T()), source, *to, name);
 }
@@ -194,7 +196,8 @@ class Mixer {
       if (part == "volumes" && entry.is_string()) entry = own + entry.get<std::string>().substr(key.size());
       if (part != "volumes" && entry.is_string()) entry = Json::object();
       if (entry.is_object()) entry["source"] = own;
-      if (part != "volumes" && !entry.contains("variable")) entry.emplace("target", part == "configs" ? "/" + key : key);
+      if (part != "volumes" && !entry.contains("variable"))
+        entry.emplace("target", part == "configs" ? "/" + key : key);
     }
     used_.emplace(part, own);
     mix_.composition.document[part][own] = std::move(definition);

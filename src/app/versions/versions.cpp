@@ -11,7 +11,8 @@ constexpr int kMaxVersionWrites = 5;
 
 bool contradicts(const AppVersion& stored, const AppVersion& next) {
   const bool runs_alike = stored.images == next.images && stored.defaults == next.defaults &&
-                          stored.ending == next.ending && stored.first_starts == next.first_starts && stored.sharing == next.sharing;
+                          stored.ending == next.ending && stored.first_starts == next.first_starts &&
+                          stored.sharing == next.sharing;
   return stored.secrets != next.secrets || (stored.images && next.images && !runs_alike);
 }
 

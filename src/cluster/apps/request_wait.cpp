@@ -271,7 +271,8 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
     return fail_with(Error::kOther, "Failed to restart " + app.name,
                      fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
                                  app.running(), app.desired(), app.name));
-  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty() && app.kept_services.empty())
+  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty() &&
+      app.kept_services.empty())
     return fail_with(Error::kOther,
                      fmt::format("Failed to {} {}", request.verb.empty() ? "change" : request.verb, app.name),
                      fmt::format("{}The previous numbers of tasks{} were restored.", why,

@@ -245,7 +245,8 @@ std::optional<AppStep> step_if_failed(const AppView& view) {
     return fail_for(view, watched == view.services.end() ? ServiceView() : *watched,
                     fmt::format("the alarm {} was triggered", view.alarm));
   }
-  const bool is_asked_for = record.phase == AppPhase::kDeploying && record.is_requested && view.desired->job != record.request;
+  const bool is_asked_for =
+      record.phase == AppPhase::kDeploying && record.is_requested && view.desired->job != record.request;
   for (const ServiceView& each : view.services) {
     if (!is_asked_for || !view.cut_off.contains(each.name)) continue;
     const std::string cause = each.last_error.empty() ? "" : fmt::format("{}: {}. ", each.name, each.last_error);
@@ -447,8 +448,8 @@ AppStep after_choice(const AppView& view, AppStep step) {
   if (step.move != AppMove::kDeploy || next.phase != AppPhase::kRollingBack || next.kept) return step;
   const std::vector<ServiceView> ahead = services_ahead(next, view.services);
   if (ahead.empty()) return step;
-  const bool waits =
-      view.now - next.since < kRollbackWaitSeconds && has_undecided_service(next, ahead, std::chrono::seconds(view.now));
+  const bool waits = view.now - next.since < kRollbackWaitSeconds &&
+                     has_undecided_service(next, ahead, std::chrono::seconds(view.now));
   if (waits && next == view.record) return {};
   return {waits ? AppMove::kWriteRecord : AppMove::kMix, std::move(step.next)};
 }

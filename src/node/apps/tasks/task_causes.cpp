@@ -40,7 +40,8 @@ bool has_ended_with_node(const Json& container, Duration booted) {
          aws::timestamp_at(state, "FinishedAt") >= booted - kDockersLead;
 }
 
-// Docker has no code for that. Its words are "dockerexec: unhealthy container", and exit_cause() may have replaced them.
+// Docker has no code for that. Its words are "dockerexec: unhealthy container", and exit_cause() may have replaced
+// them.
 bool is_ended_by_check(const SwarmTask& task) {
   return task.error.starts_with("unhealthy: ") || task.error.ends_with("unhealthy container");
 }

@@ -98,7 +98,8 @@ void explain_volumes(AppReport& app, const VolumeView& view, const VolumeLedger&
           "matter, give it the label {}: \"true\".",
           service.name, fmt::join(paths, ", "), compose::kDisposableLabel);
     if (filling.contains(service.name) && service.why.empty())
-      service.why = fmt::format("its first start on {} goes on until its health check passes", filling.at(service.name));
+      service.why =
+          fmt::format("its first start on {} goes on until its health check passes", filling.at(service.name));
     if (const VolumeUser* user = find_user(users, service.name)) explain_copies(service, *user, view, ledger);
     for (const Obstacle& obstacle : obstacles) {
       if (obstacle.services.contains(service.name)) explain_obstacle(service, ledger, app.name, obstacle);
