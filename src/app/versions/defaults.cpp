@@ -126,7 +126,7 @@ void add_time_for_first_start(Json& service) {
   const Json& check = object_at(service, "healthcheck");
   if (!check.empty() && !has_health_check(service)) return;
   const Result<Duration, std::string> stated = parse_duration(text_at(check, "start_period"));
-  if (!stated.ok() || *stated < std::chrono::minutes(kFirstStartMinutes))
+  if (!stated.ok() || (*stated != Duration{0} && *stated < std::chrono::minutes(kFirstStartMinutes)))
     service["healthcheck"]["start_period"] = std::to_string(kFirstStartMinutes) + "m";
 }
 

@@ -297,6 +297,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps volumes move shop_data i-0", codes=(1,), prints="There is no volume"),
     Case("apps volumes recover -auto-approve i-0", codes=(1,), prints="has no kept disk"),
     Case("apps volumes create shop shop_data", codes=(1,), prints="shop_data"),
+    Case("apps volumes keep shop shop_data", codes=(1,), prints="shop_data"),
     Case("apps backups shop", prints="has no backups"),
     Case("apps restore -auto-approve shop", codes=(1,), prints="has no backup"),
     # lab/Installed runs these two to their end, with the same policy.

@@ -189,6 +189,7 @@ TEST(FirstStartTime, ItOnlyLengthensTheStartPeriod) {
   EXPECT_EQ(period(""), "30m") << "its image may have a check";
   EXPECT_EQ(period(", healthcheck: {test: a, start_period: 10s}"), "30m");
   EXPECT_EQ(period(", healthcheck: {test: a, start_period: 2h}"), "2h");
+  EXPECT_EQ(period(", healthcheck: {test: a, start_period: 0s}"), "0s");
   EXPECT_EQ(period(", healthcheck: {disable: true}"), "");
 }
 
