@@ -65,8 +65,10 @@ class MountTranslator {
           fmt::format("A local volume is on the disk of one node. Its tasks wait while no node has that disk: {}.",
                       fmt::join(volumes_, ", ")));
     if (!folders_.empty())
-      warn(fmt::format("A bind mount must exist on the node. Outside /opt/data, its data is lost with that node: {}.",
-                       fmt::join(folders_, ", ")));
+      warn(
+          fmt::format("A bind mount must exist on the node. Outside /opt/data, its data is in no backup, and is lost "
+                      "with that node: {}.",
+                      fmt::join(folders_, ", ")));
   }
 
  private:

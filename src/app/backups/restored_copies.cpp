@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "base/try.h"
 
 namespace terrace::inline app {
@@ -114,7 +115,7 @@ Result<std::vector<RestoredCopy>> match_copies(const AppBackup& backup, const Re
     if (each.app == backup.app && each.is_supported) of_source.insert(each.name);
   }
   for (const std::string& volume : mounted) {
-    if (backup.app != target.app && of_source.contains(volume))
+    if (backup.app != target.app && of_source.contains(volume) && is_named_volume(volume))
       return fail_with(Error::kRefused, fmt::format("{} would share {} with {}", target.app, volume, backup.app),
                        fmt::format("Deploy {} from files that give it another name.", target.app));
   }
@@ -124,6 +125,34 @@ Result<std::vector<RestoredCopy>> match_copies(const AppBackup& backup, const Re
     if (mounted.contains(name)) TRY(match_volume(backup, target, source, name, follows_ids, matched));
   }
   return matched;
+}
+
+std::string why_folder_stays(const RestoredCopy& copy, const DataRequest& request,
+                             const std::vector<VolumeReport>& present) {
+  if (!is_saved_folder(copy.name)) return "";
+  const AppBackup& backup = request.source.value();
+  std::string instance;
+  for (const VolumeReport& each : present) {
+    if (each.app == request.app || (each.services.empty() && each.app != backup.app)) continue;
+    if (is_within(each.name, copy.name) || is_within(copy.name, each.name))
+      return fmt::format("the application {} has {}", each.app, each.name);
+  }
+  for (const VolumeReport& each : present) {
+    if (each.app != request.app || each.name != copy.name) continue;
+    if (each.is_tied) return "another application, a global service or a volume mounts it";
+    if (each.id == copy.id && !each.is_lost) instance = each.instance;
+  }
+  for (const VolumeReport& inner : present) {
+    if (inner.app != request.app || inner.instance != instance || inner.services.empty()) continue;
+    const auto is_restored = [&](const RestoredCopy& each) {
+      return each.name == inner.name && each.snapshot == copy.snapshot;
+    };
+    // A gap in it was there when it was saved.
+    if (is_within(inner.name, copy.name) && !backup.gaps.contains(inner.name) &&
+        std::ranges::none_of(request.copies.value(), is_restored))
+      return fmt::format("it contains {}, which this restore does not have", inner.name);
+  }
+  return "";
 }
 
 }  // namespace terrace::inline app

@@ -34,4 +34,8 @@ struct RestoreTarget {
 Result<std::vector<RestoredCopy>> match_copies(const AppBackup& backup, const RestoreTarget& target,
                                                bool follows_ids = true);
 
+// Returns why one of the request's copies is a folder that must not be replaced, or an empty string.
+std::string why_folder_stays(const RestoredCopy& copy, const DataRequest& request,
+                             const std::vector<VolumeReport>& present);
+
 }  // namespace terrace::inline app

@@ -30,10 +30,12 @@ std::set<std::string> choose_sharing(const std::string& app, const Composition& 
                                      const VolumeLedger& ledger) {
   const AppServices services = read_services(composition);
   std::set<std::string> sharing;
-  for (const VolumeUser& user : users_in(composition, app, {})) {
-    const AppService& service = services.at(user.name);
-    if (service.is_job() || service.is_idle() || service.labels.contains(compose::kColocateLabel)) continue;
-    if (!has_several_copies(user, services, ledger)) sharing.insert(user.name);
+  const VolumeUsers users = users_in(composition, app, {});
+  for (const auto& [name, service] : services) {
+    if (service.mode != ServiceMode::kReplicated || service.is_idle()) continue;
+    if (service.labels.contains(compose::kColocateLabel)) continue;
+    const VolumeUser* user = find_user(users, name);
+    if (user == nullptr || !has_several_copies(*user, services, ledger)) sharing.insert(name);
   }
   return sharing;
 }

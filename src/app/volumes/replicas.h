@@ -13,7 +13,8 @@
 
 namespace terrace::inline app {
 
-// Returns `sharing` for a new version. A service that has several copies keeps them.
+// Returns `sharing` for a new version. A service that has several copies keeps them. One without a volume is among
+// them, because its image's VOLUME may give it one later.
 std::set<std::string> choose_sharing(const std::string& app, const Composition& composition,
                                      const VolumeLedger& ledger);
 

@@ -22,13 +22,6 @@ std::string host_name(const std::string& written) {
   return ascii_lower(written.substr(0, written.find_last_not_of('.') + 1));
 }
 
-Storage folder_storage(const std::string& folder) {
-  static const RE2 kInVolume("/var/lib/docker/volumes/([^/]+)(?:/.*)?");
-  std::string volume;
-  return RE2::FullMatch(folder, kInVolume, &volume) ? Storage{Storage::kVolume, volume}
-                                                    : Storage{Storage::kFolder, folder};
-}
-
 // Returns nullopt unless the options name an export of NFS or CIFS, or a disk.
 std::optional<Storage> device_storage(const Json& options) {
   static const RE2 kShare("//([^/]+)(/.*)"), kExport("(.*?):(/.*)"), kAddress("(?:^|,) *addr=([^, ]+)");
@@ -36,7 +29,7 @@ std::optional<Storage> device_storage(const Json& options) {
   std::string host, path;
   if (RE2::FullMatch(device, kShare, &host, &path))
     return Storage{Storage::kExport, clean_path(ascii_lower(path)), host_name(host)};
-  if (device.starts_with('/')) return folder_storage(clean_path(device));
+  if (device.starts_with('/')) return folder_storage(device);
   if (!RE2::FullMatch(device, kExport, &host, &path)) return std::nullopt;
   RE2::PartialMatch(text_at(options, "o"), kAddress, &host);
   return Storage{Storage::kExport, clean_path(path), host_name(host)};
@@ -75,9 +68,7 @@ std::vector<Storage> databases_in(const std::string& text) {
 
 void add_mount_uses(StorageUse use, const Mount& mount, const AppService& service, StorageUses& uses) {
   static const RE2 kReadOnly("(^|,) *ro *(,|$)");
-  // Projects often mount these without :ro.
-  if (mount.type == Mount::kOther || mount.source.empty() || has_word("/etc/localtime /etc/timezone", mount.folder))
-    return;
+  if (mount.type == Mount::kOther || mount.source.empty() || is_time_zone(mount)) return;
   use.storage = storage_of(mount);
   use.target = clean_path(mount.target);
   use.is_written = mount.type == Mount::kBind ? mount.holds_data : !mount.is_read_only;
@@ -134,10 +125,22 @@ bool Storage::contains(const Storage& other) const {
   return path == other.path || (has_subfolders && (path == "/" || other.path.starts_with(path + "/")));
 }
 
+Storage folder_storage(const std::string& path) {
+  static const RE2 kInVolume("/var/lib/docker/volumes/([^/]+)(?:/.*)?");
+  const std::string folder = clean_path(path);
+  if (std::string volume; RE2::FullMatch(folder, kInVolume, &volume)) return {Storage::kVolume, volume};
+  // On Fedora CoreOS, /opt is a link.
+  return {Storage::kFolder, (folder + "/").starts_with("/var/opt/data/") ? folder.substr(4) : folder};
+}
+
 Storage storage_of(const Mount& mount) {
   if (!mount.folder.empty()) return folder_storage(mount.folder);
   const Json& options = object_at(object_at(mount.volume_options, "DriverConfig"), "Options");
   return (options.empty() ? std::nullopt : device_storage(options)).value_or(Storage{Storage::kVolume, mount.source});
+}
+
+bool is_time_zone(const Mount& mount) {
+  return has_word("/etc/localtime /etc/timezone", mount.folder);
 }
 
 std::string StorageUse::text() const {

@@ -22,8 +22,12 @@ struct Storage {
   bool contains(const Storage& other) const;
 };
 
-// Returns where a volume or a bind mount keeps its files.
+// Return where a path of the node, a volume or a bind mount keeps its files.
+Storage folder_storage(const std::string& path);
 Storage storage_of(const Mount& mount);
+
+// Projects often mount the node's time zone without :ro.
+bool is_time_zone(const Mount& mount);
 
 struct StorageUse {
   Storage storage;

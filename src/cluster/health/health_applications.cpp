@@ -258,7 +258,8 @@ void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::
                           : fmt::format("{} volumes have no backup", bare.size()),
          !data.has_backups
              ? "The cluster takes no backups. Set backups in cluster.tfvars, and run \"terrace up backups\"."
-             : "Only a backup protects a volume from mistakes. Backups cover named volumes, but no bind mounts.",
+             : "Only a backup protects a volume from mistakes. Backups cover named volumes, and folders below "
+               "/opt/data.",
          data.has_backups && !app.empty() ? "terrace apps backup " + app : "terrace apps volumes"});
   if (!data.unsealed.empty())
     problems.push_back(

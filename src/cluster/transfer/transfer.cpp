@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "app/backups/backup_keys.h"
+#include "app/volumes/users.h"
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/apps/data/backups.h"
@@ -31,7 +32,8 @@ Result<VolumeReport> find_copy(const DataReport& data, const std::string& app, c
   std::vector<VolumeReport> copies;
   std::set<std::string> names, nodes;
   for (const VolumeReport& each : data.volumes) {
-    if (each.app == app && each.is_supported && !each.is_found) names.insert(each.name);
+    if (each.app == app && each.is_supported && !each.is_found && app::is_named_volume(each.name))
+      names.insert(each.name);
   }
   const std::string name = whole_volume_name(app, app + ":" + volume, names);
   if (!names.contains(name))

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <map>
 
+#include "app/volumes/folders.h"
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "docker/labels.h"
 #include "node/apps/tasks/logs.h"
-#include "node/apps/tasks/volumes.h"
 #include "node/runtime/background_task.h"
 
 namespace terrace::node {
@@ -23,9 +23,20 @@ constexpr size_t kLastLineBytes = 4096;
 std::set<std::string> mounted_volumes(const nlohmann::json& container) {
   std::set<std::string> names;
   for (const nlohmann::json& mount : list_at(container, "Mounts")) {
-    if (text_at(mount, "Type") == "volume" && flag_at(mount, "RW")) names.insert(text_at(mount, "Name"));
+    if (!flag_at(mount, "RW")) continue;
+    const std::string type = text_at(mount, "Type"), source = text_at(mount, "Source");
+    if (type == "volume") names.insert(text_at(mount, "Name"));
+    if (type == "bind" && is_within(source, "/opt/data")) names.insert(source);
   }
   return names;
+}
+
+bool has_same_files(const std::set<std::string>& written, const std::set<std::string>& saved) {
+  return std::ranges::any_of(written, [&](const std::string& own) {
+    return std::ranges::any_of(saved, [&](const std::string& other) {
+      return own == other || is_within(own, other) || is_within(other, own);
+    });
+  });
 }
 
 bool is_backup(const nlohmann::json& container) {
@@ -71,7 +82,7 @@ Task<Status<>> WriterPause::pause_writers(std::set<std::string> volumes) {
   if (!tasks.ok()) co_return Failure{tasks.error().message};
   Status<> all;
   for (const nlohmann::json& task : *tasks) {
-    const bool must_pause = !is_backup(task) && overlap(mounted_volumes(task), volumes);
+    const bool must_pause = !is_backup(task) && has_same_files(mounted_volumes(task), volumes);
     const bool is_paused = text_at(task, "State") == "paused";
     if (must_pause == is_paused || mounted_volumes(task).empty()) continue;
     const std::string action = must_pause ? "pause" : "unpause";

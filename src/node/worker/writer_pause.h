@@ -30,7 +30,7 @@ class WriterPause {
   // Returns whether a backup runs on this node.
   Task<Result<bool>> reconcile();
   Task<Result<Request>> request_of(nlohmann::json backup);
-  // Pauses the tasks that write to one of the volumes, and lets all others go on. Tries each, also after a failure.
+  // Pauses the tasks that write to one of the volumes or folders, and lets all others go on. A failure skips none.
   Task<Status<>> pause_writers(std::set<std::string> volumes);
   Task<Status<>> post(std::string container, std::string action);
 

@@ -380,6 +380,10 @@ int apps_backups_command(Context& context, const Arguments& arguments) {
     if (data) cluster::report_restores(apps, *data, app);
     if (!data) apps.reporter.say("Only the running cluster knows when a restore last worked.");
     for (const std::string& warning : backups.back().warnings) apps.reporter.caution(warning);
+    if (!backups.back().gaps.empty())
+      apps.reporter.caution(
+          "A gap is a bind mount that no backup has. Keep its files in a volume, or in a folder such as /opt/data/" +
+          app + ", of a service that is not global.");
     return {};
   });
 }

@@ -29,7 +29,8 @@ std::string contents_of(const AppBackup& backup) {
   const std::set<std::string> volumes = backup.volumes();
   std::vector<std::string> parts(volumes.begin(), volumes.end());
   if (backup.database) parts.emplace_back(kDatabasePart);
-  const std::string saved = parts.empty() ? "no data" : joined(parts);
+  std::string saved = parts.empty() ? "no data" : joined(parts);
+  if (!backup.gaps.empty()) saved += fmt::format(" (gap: without {})", fmt::join(backup.gaps, ", "));
   return backup.is_partial() ? fmt::format("{} (partial: without {})", saved, fmt::join(backup.missing, ", ")) : saved;
 }
 
@@ -98,7 +99,9 @@ Result<std::string> request_backup(Apps& apps, const std::string& app, DataJobKi
       apps.reporter.caution(fmt::format("{} on {} is not backed up, because terrace has not placed it there.",
                                         volume.name, volume.instance));
     } else if (!volume.is_supported) {
-      apps.reporter.caution(volume.name + " is not backed up, because it is not a volume with a fixed name.");
+      apps.reporter.caution(volume.name +
+                            " is not backed up. A backup has only volumes with fixed names, and the folders below "
+                            "/opt/data that services write to.");
     } else if (volume.is_tied) {
       apps.reporter.caution(
           volume.name + " can be restored only while no other application, global service or mount uses its files.");

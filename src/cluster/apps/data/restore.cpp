@@ -108,6 +108,7 @@ class Restore {
                         .copies = copies_,
                         .scope = options_.scope};
     app::narrow_restore(request, present_.volumes);
+    TRY(leave_out_folders(request));
     copies_ = request.copies.value();
     if (!options_.scope.is_whole()) requested.undo = overwritten_parts();
     TRY(check_copies());
@@ -431,6 +432,24 @@ class Restore {
     return {};
   }
 
+  // The rest is restored without them, unless the operator has named one, or the tasks wait for it.
+  Status<> leave_out_folders(DataRequest& request) {
+    for (const RestoredCopy& copy : request.copies.value()) {
+      const std::string why = app::why_folder_stays(copy, request, present_.volumes);
+      if (why.empty()) continue;
+      const bool is_lost = std::ranges::any_of(present_.volumes, [&](const VolumeReport& each) {
+        return each.app == target_ && each.id == copy.id && each.is_lost;
+      });
+      if (is_lost || options_.scope.only.contains(copy.source))
+        return refuse(fmt::format("{} can't be restored, because {}", copy.name, why),
+                      "Nothing was changed. Remove that mount for the time of the restore.");
+      if (left_folders_.insert(copy.name).second)
+        apps_.reporter.caution(fmt::format("{} is left out, because {}.", copy.name, why));
+    }
+    std::erase_if(request.copies.value(), [&](const RestoredCopy& copy) { return left_folders_.contains(copy.name); });
+    return {};
+  }
+
   Status<> check_copies() const {
     for (const RestoredCopy& copy : copies_) TRY(check_stoppable(present_.volumes, target_, copy.name));
     return {};
@@ -458,7 +477,7 @@ class Restore {
         const std::string name = present_.names.contains(volume) ? present_.names.at(volume) : volume;
         if (!app::volumes_of(present_.users).contains(name)) {
           apps_.reporter.caution(volume + " is left out, because no service of this version mounts it.");
-        } else if (std::ranges::none_of(copies_, is_it)) {
+        } else if (std::ranges::none_of(copies_, is_it) && !left_folders_.contains(name)) {
           apps_.reporter.caution(fmt::format(
               "The copy of {0} from {1} is left out. To restore it instead, add -node={1}.", volume, part.instance));
         }
@@ -532,6 +551,7 @@ class Restore {
   app::Composition composition_;                       // that it runs afterwards
   app::RestoreTarget present_;
   std::vector<RestoredCopy> copies_;
+  std::set<std::string> left_folders_;  // of the backup; they are not among `copies_`
 };
 
 }  // namespace

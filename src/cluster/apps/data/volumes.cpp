@@ -198,7 +198,7 @@ Result<JobName> request_move(Apps& apps, const std::string& name, const std::str
   if (!copy.is_movable)
     return refuse(fmt::format("{} can't move from {}", volume, copy.instance),
                   copy.is_lost ? fmt::format("It is lost. Run \"terrace apps restore {} -lost\".", copy.app)
-                  : !copy.is_supported
+                  : !copy.is_supported || !app::is_named_volume(copy.name)
                       ? "Only the named volumes that terrace has placed can move."
                       : "Its node is not ready, or another application, a global service or another mount uses a "
                         "volume of its services. Run \"terrace apps volumes\".");

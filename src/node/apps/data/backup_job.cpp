@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "base/try.h"
 #include "node/apps/data/job_kind.h"
 
@@ -23,7 +24,8 @@ BackupPart saved_part(const DataView& view, const DataJob& job, const StepResult
   const DataStep& step = job.step();
   BackupPart part{result.snapshot, result.bytes, step.place.name, step.volumes, result.pause};
   part.has_snapshots = result.has_snapshots;
-  for (const std::string& volume : step.volumes) {
+  std::erase_if(part.volumes, [&](const std::string& each) { return result.files.contains(name_in_snapshot(each)); });
+  for (const std::string& volume : part.volumes) {
     const VolumeCopy* copy = own_copy(view.ledger, job.request.app, volume, step.place);
     if (copy == nullptr) continue;
     // It may have got the number of a copy that was saved, and then lost.
@@ -110,6 +112,7 @@ void name_backup(const DataView& view, BackupState& state, DataJob& job) {
   if (view.records.contains(backup.app)) backup.version = view.records.at(backup.app).target.version;
   if (const ListedApp* listed = view.stacks.find(backup.app)) backup.images = listed->repository;
   backup.key = state.key;
+  backup.gaps = view.unsaved_folders(backup.app);
   state.doomed.insert(backup.id);  // until it is recorded
 }
 
@@ -117,7 +120,8 @@ void note_saved(const DataView& view, BackupState& state, DataJob& job, const St
   const DataStep& step = job.step();
   if (step.kind == DataStep::kWarmUp) job.moment = view.now + kMomentDelaySeconds;
   if (step.kind == DataStep::kSave) {
-    job.backup.parts.push_back(saved_part(view, job, result));
+    const BackupPart& part = job.backup.parts.emplace_back(saved_part(view, job, result));
+    std::ranges::set_difference(step.volumes, part.volumes, std::inserter(job.backup.gaps, job.backup.gaps.end()));
     warn_of_moment(job, result);
   }
   if (step.kind == DataStep::kDump) {

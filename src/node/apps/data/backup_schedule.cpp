@@ -74,7 +74,9 @@ bool needs_backup(const BackupState& state, int64_t now) {
 // A new volume with files does not wait for the schedule.
 bool needs_first_backup(const DataView& view, const std::string& app, const BackupState& state) {
   const auto is_due = [&](const VolumeCopy& copy) {
-    if (!copy.belongs_to(app) || !copy.is_live() || copy.is_empty || !is_named_volume(copy.name)) return false;
+    if (copy.app != app || copy.is_empty || !view.is_saved(copy)) return false;
+    const std::vector<const AppBackup*> own = own_backups(view, app, state);
+    if (!own.empty() && own.back()->gaps.contains(copy.name)) return false;
     if (view.now - std::max(copy.born, state.covered) < kFirstBackupSeconds) return false;
     if (view.backed_up(copy) != 0 || !view.reach(copy.place).is_ready()) return false;
     const VolumeInventory* inventory = view.inventory_of(copy.place);

@@ -29,7 +29,8 @@ struct StepResult {
   std::vector<std::string> warnings = {};
   bool has_snapshots = false;  // see BackupPart
   bool lacks_snapshot = false;
-  bool is_in_time = false;  // the node was paused at DataJob::moment
+  bool is_in_time = false;           // the node was paused at DataJob::moment
+  std::set<std::string> files = {};  // the bind mounts that are no folders, by their names in the snapshot
 };
 
 // What a failed step has done. With kNotBegun, its failure says nothing about the data either.

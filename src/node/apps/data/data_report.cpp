@@ -7,6 +7,7 @@
 
 #include "app/backups/restore_scope.h"
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_jobs.h"
 
@@ -26,11 +27,12 @@ VolumeReport copy_report(const DataView& view, const VolumeCopy& copy) {
   const VolumeUsers users = view.users_on(copy.app, copy.place, {copy.name});
   report.services = names_of(users);
   report.is_used = std::ranges::any_of(users, [](const VolumeUser& each) { return each.replicas > 0; });
-  report.is_supported = is_named_volume(copy.name);
   report.is_movable = view.stacks.backups && view.reach(copy.place).is_ready() &&
                       view.movable_volumes(copy.app, copy.place).contains(copy.name);
   report.is_split = is_split(view.ledger, copy.app, copy.name);
   report.backed_up = view.backed_up(copy);
+  report.is_supported =
+      is_named_volume(copy.name) || (is_saved_folder(copy.name) && (!users.empty() || report.backed_up != 0));
   return report;
 }
 

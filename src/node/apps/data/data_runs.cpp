@@ -7,6 +7,8 @@
 #include <re2/re2.h>
 
 #include "app/backups/restored_copies.h"
+#include "app/volumes/folders.h"
+#include "app/volumes/storage.h"
 #include "base/embedded.h"
 #include "base/text.h"
 #include "base/try.h"
@@ -43,10 +45,25 @@ Json volume_mount(const DataView& view, const std::string& app, const std::strin
   return {{"Type", "volume"}, {"Source", volume}, {"Target", "/volumes/" + volume}, {"VolumeOptions", options}};
 }
 
+// A restore replaces a folder with all that lies in it.
+std::set<std::string> volumes_of_run(const DataStep& step) {
+  return rules_of(step).needs == StepRules::kPause ? step.volumes : outermost(step.volumes);
+}
+
 Json data_mounts_of(const DataView& view, const DataJob& job) {
   const DataStep& step = job.step();
   Json mounts = Json::array();
-  for (const std::string& volume : step.volumes) mounts.push_back(volume_mount(view, job.request.app, volume));
+  // A folder may not exist yet, and Docker creates none for a service. A claim does. No folder is ever erased.
+  const bool mounts_folders = step.kind != DataStep::kClaim && step.kind != DataStep::kErase;
+  for (const std::string& volume : volumes_of_run(step)) {
+    if (!is_saved_folder(volume)) {
+      mounts.push_back(volume_mount(view, job.request.app, volume));
+    } else if (mounts_folders) {
+      mounts.push_back({{"Type", "bind"}, {"Source", volume}, {"Target", "/volumes/" + name_in_snapshot(volume)}});
+    }
+  }
+  if (step.kind == DataStep::kClaim && std::ranges::any_of(step.volumes, is_saved_folder))
+    mounts.push_back({{"Type", "bind"}, {"Source", "/opt/data"}, {"Target", "/opt/data"}});
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
   if (step.volumes.empty() && rules_of(step).needs != StepRules::kBucket)
     mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
@@ -76,10 +93,14 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
   const DataStep& step = job.step();
   const std::string& app = job.request.app;
   const BackupState state = book.apps.contains(app) ? book.apps.at(app) : BackupState();
-  std::vector<std::string> words;
+  std::vector<std::string> words, folders;
   switch (step.kind) {
     case DataStep::kClaim:
-      return {{"UNKNOWN", fmt::format("{}", fmt::join(step.volumes, " "))}};
+      for (const std::string& volume : volumes_of_run(step)) {
+        if (is_saved_folder(volume)) folders.push_back(folder_storage(volume).path);
+        if (!is_saved_folder(volume)) words.push_back(volume);
+      }
+      return {{"UNKNOWN", joined(words, " ")}, {"FOLDERS", joined(folders, "\n")}};
     case DataStep::kSave:
     case DataStep::kSaveDump:
       return {{"TAG", job.backup.id},
@@ -96,11 +117,11 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
               {job.request.kind == DataJobKind::kCheck ? "TRIAL_BYTES" : "DUMP_BYTES",
                std::to_string(job.request.source.value().database.value().bytes)}};
     case DataStep::kFetch:
-      for (const std::string& volume : step.volumes) {
+      for (const std::string& volume : volumes_of_run(step)) {
         const auto copy = std::ranges::find(step.copies, volume, &RestoredCopy::name);
-        words.push_back(
-            volume + "=" +
-            (copy != step.copies.end() ? copy->source : renamed_volume(volume, app, job.request.source.value().app)));
+        const std::string source =
+            copy != step.copies.end() ? copy->source : renamed_volume(volume, app, job.request.source.value().app);
+        words.push_back(name_in_snapshot(volume) + "=" + name_in_snapshot(source));
       }
       return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
     case DataStep::kCheck:
@@ -241,6 +262,10 @@ Result<StepResult> read_run_output(const DataStep& step, const Run& run, const s
   result.has_snapshots = std::ranges::count(lines, "disk snapshots=1", &LogLine::text) > 0;
   result.lacks_snapshot = std::ranges::count(lines, "no snapshot", &LogLine::text) > 0;
   result.is_in_time = std::ranges::count(lines, "in time=1", &LogLine::text) > 0;
+  for (const LogLine& line : lines) {
+    if (!line.text.starts_with("files=")) continue;
+    for (const std::string& name : split(line.text.substr(6), ' ')) result.files.insert(name);
+  }
   return result;
 }
 

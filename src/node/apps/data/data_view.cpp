@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "app/volumes/storage.h"
 
 namespace terrace::node {
@@ -23,6 +24,18 @@ bool has_other_name(const VolumeCopy& copy, const std::vector<Service>& services
   };
   return std::ranges::any_of(services, [&](const Service& service) {
     return std::ranges::any_of(service.task.mounts, has_them) && !service.labels.contains(kRunLabel);
+  });
+}
+
+// A job stops the application's own bind mounts, unless they are global. See has_other_name() for the node.
+bool has_other_user(const VolumeCopy& folder, const std::vector<Service>& services) {
+  const Storage files = folder_storage(folder.name);
+  return std::ranges::any_of(services, [&](const Service& service) {
+    const bool is_stopped = service.app == folder.app && !service.is_global();
+    return !service.labels.contains(kRunLabel) && std::ranges::any_of(service.task.mounts, [&](const Mount& mount) {
+      if (mount.folder.empty() || (is_stopped && mount.type == Mount::kBind)) return false;
+      return reaches(files, storage_of(mount), !mount.is_read_only);
+    });
   });
 }
 
@@ -64,12 +77,30 @@ bool DataView::has_running_job(const std::string& app) const {
   });
 }
 
+bool DataView::is_saved(const VolumeCopy& copy) const {
+  if (!copy.belongs_to(copy.app) || !copy.may_have_data()) return false;
+  // Only a folder that tasks mount is sure to exist. Without it, the run would fail for the node's volumes, too.
+  if (is_saved_folder(copy.name)) return !copy.is_empty && !users_on(copy.app, copy.place, {copy.name}).empty();
+  return is_named_volume(copy.name);
+}
+
 PlacedVolumes DataView::saved_volumes(const std::string& app) const {
   PlacedVolumes found;
   for (const VolumeCopy& copy : ledger.copies) {
-    if (copy.belongs_to(app) && copy.may_have_data() && is_named_volume(copy.name)) found[copy.place].insert(copy.name);
+    if (copy.app == app && is_saved(copy)) found[copy.place].insert(copy.name);
   }
   return found;
+}
+
+std::set<std::string> DataView::unsaved_folders(const std::string& app) const {
+  std::set<std::string> folders;
+  for (const Service* service : services_of(app)) {
+    for (const Mount& mount : service->task.mounts) {
+      if (mount.type != Mount::kBind || !mount.holds_data || is_time_zone(mount)) continue;
+      if (service->is_global() || !is_saved_folder(mount.source)) folders.insert(mount.source);
+    }
+  }
+  return folders;
 }
 
 std::set<std::string> DataView::lost_volumes(const std::string& app) const {
@@ -83,11 +114,12 @@ std::set<std::string> DataView::lost_volumes(const std::string& app) const {
     if (copy.app == app && copy.is_lost() && !copy.services.empty() && mounted.contains(copy.name))
       lost.insert(copy.name);
   }
-  std::erase_if(lost, [](const std::string& each) { return !is_named_volume(each); });
+  std::erase_if(lost, [](const std::string& each) { return !can_be_saved(each); });
   return lost;
 }
 
 bool DataView::is_tied(const VolumeCopy& copy) const {
+  if (is_saved_folder(copy.name)) return has_other_user(copy, docker.services);
   if (is_named_volume(copy.name) && has_other_name(copy, docker.services)) return true;
   return std::ranges::any_of(docker.services, [&](const Service& service) {
     if (!service.task.volumes.contains(copy.name) || service.labels.contains(kRunLabel)) return false;

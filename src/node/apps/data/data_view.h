@@ -25,8 +25,11 @@ struct DataView : VolumeView {
   // Returns whether a task of one of the application's jobs may be writing.
   bool has_running_job(const std::string& app) const;
 
-  // Returns the volumes of an application that a backup saves.
+  // Return whether a backup saves a copy, and the volumes and folders of an application that it saves.
+  bool is_saved(const VolumeCopy& copy) const;
   PlacedVolumes saved_volumes(const std::string& app) const;
+  // Returns the paths of nodes that the application's services write to, and that no backup can have.
+  std::set<std::string> unsaved_folders(const std::string& app) const;
   // Returns the volumes that the application's services wait for.
   std::set<std::string> lost_volumes(const std::string& app) const;
   // Returns whether a job must leave the copy's files alone: another application or a global service uses them, or any

@@ -7,6 +7,7 @@
 
 #include "app/backups/restored_copies.h"
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "base/try.h"
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/data_report.h"
@@ -130,17 +131,27 @@ class RestorePlacement {
     return {};
   }
 
+  // A folder goes where the volumes of its services go.
+  std::set<std::string> group_of(const std::string& volume, const Place& place) const {
+    for (std::set<std::string>& group : view_.groups_on(app_, place)) {
+      for (const std::string& each : volumes_of(view_.users_on(app_, place, group))) {
+        if (is_saved_folder(each)) group.insert(each);
+      }
+      if (group.contains(volume)) return group;
+    }
+    return {volume};
+  }
+
   // Each of several copies keeps its services, and so needs a node of its own.
   Status<> replace_lost_replicas() {
     for (const RestoredCopy& first : RestoredCopies(open_)) {
       if (first.is_new || !replaced_by(first)->is_lost() || copies_of(ledger_, app_, first.name).size() == 1) continue;
       const Place gone = replaced_by(first)->place;
-      for (const std::set<std::string>& group : view_.groups_on(app_, gone)) {
-        const auto was_there = [&](const RestoredCopy& copy) {
-          return !copy.is_new && group.contains(copy.name) && replaced_by(copy)->place == gone;
-        };
-        if (group.contains(first.name)) TRY(put_on_new_node(open_copies(was_there), view_.users_on(app_, gone, group)));
-      }
+      const std::set<std::string> group = group_of(first.name, gone);
+      const auto was_there = [&](const RestoredCopy& copy) {
+        return !copy.is_new && group.contains(copy.name) && replaced_by(copy)->place == gone;
+      };
+      TRY(put_on_new_node(open_copies(was_there), view_.users_on(app_, gone, group)));
     }
     return {};
   }
@@ -195,6 +206,17 @@ Status<> check_still_lost(const DataView& view, const std::string& app, const Re
       if (present->id == copy.id && present->is_live() && !present->is_empty)
         return Failure{"the volume " + copy.name + " is no longer lost"};
     }
+  }
+  return {};
+}
+
+// The command has left such folders out, but a deploy may have come since.
+Status<> check_folders(const DataView& view, DataRequest request, const RestoredCopies& copies) {
+  request.copies = copies;
+  const std::vector<VolumeReport> present = volume_reports(view);
+  for (const RestoredCopy& copy : copies) {
+    const std::string why = why_folder_stays(copy, request, present);
+    if (!why.empty()) return Failure{fmt::format("{} must not be replaced, because {}", copy.name, why)};
   }
   return {};
 }
@@ -263,6 +285,7 @@ Result<DataSteps> plan_restore(const DataView& view, const DataRequest& request)
   if (source.database && !view.has_database(app)) return Failure{app + " has no database"};
   RestoredCopies copies = TRY(requested_copies(view, request, source));
   if (request.scope.is_for_lost) TRY(check_still_lost(view, app, copies));
+  TRY(check_folders(view, request, copies));
   const DataSteps fetches = TRY(RestorePlacement(view, app, source, std::move(copies)).run());
   TRY(check_room(view, request, fetches));
   DataSteps steps;

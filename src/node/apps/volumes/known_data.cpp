@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/folders.h"
 #include "base/file_system.h"
 #include "records/disks.h"
 
@@ -100,7 +101,8 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
     if (copy.name != volume || !copy.is_lost() || (copy.app != user.app && !is_shared)) continue;
     if (std::optional<Obstacle> awaited = awaited_data(view, copy)) return awaited;
   }
-  if (is_named_volume(volume)) {
+  const auto is_on_a_node = [&](const VolumeCopy& copy) { return copy.name == volume && copy.is_live(); };
+  if (is_named_volume(volume) || (is_saved_folder(volume) && std::ranges::none_of(ledger.copies, is_on_a_node))) {
     if (view.backups == nullptr) return unknown_backups(volume);
     const VolumeCopy copy{user.app, volume, {}};
     const AppBackup* backup = view.backup_for(copy);
@@ -123,9 +125,9 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
 }
 
 std::optional<Obstacle> awaited_data(const VolumeView& view, const VolumeCopy& lost) {
-  const bool is_named = is_named_volume(lost.name);
-  if (!(is_named || is_on_data_disk(lost.name)) || !view.policy.wait_for_known_data) return std::nullopt;
-  if (is_named && view.backups == nullptr) return unknown_backups(lost.name);
+  if (!(is_named_volume(lost.name) || is_on_data_disk(lost.name)) || !view.policy.wait_for_known_data)
+    return std::nullopt;
+  if (can_be_saved(lost.name) && view.backups == nullptr) return unknown_backups(lost.name);
   const std::string fate = (lost.is_missing ? "was removed from " : "was on the terminated node ") + lost.place.name;
   if (const AppBackup* backup = view.backup_for(lost)) return backed_up_data(lost, *backup, fate);
   if (lost.is_empty) return std::nullopt;

@@ -92,6 +92,7 @@ const AppBackup* VolumeView::backup_for(const VolumeCopy& copy) const {
     return std::tuple(each.app == copy.app, !each.was_replaced(copy.name), each.time);
   };
   for (const auto& [app, all] : *backups) {
+    if (app != copy.app && copy.name.starts_with('/')) continue;  // its folder may have been on another node
     for (const AppBackup& backup : std::views::reverse(all)) {
       const std::vector<BackedUpCopy> saved = copies_in(backup, copy.name);
       if (std::ranges::count(saved, copy.number, &BackedUpCopy::number) == 0) continue;

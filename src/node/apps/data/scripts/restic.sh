@@ -1,5 +1,6 @@
 #!/bin/sh
 # restic.sh STEP: the runs that read or write volumes. They are mounted under /volumes, and the dump under /database.
+# The name of a node's folder there is its path, percent-encoded.
 # The swarm leader reads the last line of a run that succeeds. It needs restic 0.18 and BusyBox.
 set -eu
 exec 2>&1
@@ -130,6 +131,7 @@ is_btrfs() {
 
 # A snapshot leaves out other mounts and nested subvolumes, each of which is another device.
 is_one_subvolume() {
+  for path in /volumes/%*; do [ ! -e "$path" ] || return 1; done
   devices=$(find /volumes/* -type d -exec stat -c %d {} + 2>/dev/null | sort -u)
   [ "$devices" = "$(stat -c %d /snapshot)" ]
 }
@@ -165,7 +167,8 @@ save_volumes() {
   remedy='Replace the node with "terrace roll -all worker": a new one takes snapshots. Or raise max_pause in backups'
   has_snapshots=0 is_in_time=0
   if is_btrfs; then
-    remedy="The disk is too full for a snapshot, or a volume has a subvolume. Or raise max_pause in backups"
+    remedy="The disk is too full for a snapshot, a volume has a subvolume, or a service writes to a folder of the node."
+    remedy="$remedy Or raise max_pause in backups"
     has_snapshots=1
   fi
   if [ $has_snapshots = 1 ] && is_one_subvolume && take_snapshot; then
@@ -177,6 +180,9 @@ save_volumes() {
     save_during_pause
     echo "no snapshot"
   fi
+  files= # a restore can replace only a folder
+  for path in /volumes/*; do [ -d "$path" ] || files="${files:+$files }${path##*/}"; done
+  [ -z "$files" ] || echo "files=$files"
   echo "disk snapshots=$has_snapshots"
   echo "in time=$is_in_time"
   result volumes
@@ -311,6 +317,12 @@ case $1 in
       [ -n "$(find "/volumes/$volume" -mindepth 1 -maxdepth 1 ! -name $stage)" ] || continue
       is_dockers "/volumes/$volume" || fail "the node's folder for $volume is not empty. Empty it there"
       fail "the node has another volume $volume, which is not empty. \"terrace apps volumes\" lists it, and can delete it"
+    done
+    printf '%s\n' "${FOLDERS:-}" | while IFS= read -r folder; do
+      [ -n "$folder" ] || continue
+      mkdir -p "$folder" || fail "the node's folder $folder can't be created"
+      [ -z "$(find "$folder/" -mindepth 1 -maxdepth 1 ! -name $stage)" ] ||
+        fail "the node's folder $folder is not empty. Empty it there"
     done
     ;;
   warm-up) warm_up ;;
