@@ -287,6 +287,12 @@ TEST_P(LostWithoutBackup, ACopyThatNoTaskHasHadIsReplaced) {
   EXPECT_THAT(allowed_nodes(), ElementsAre("b"));
 }
 
+TEST_P(LostWithoutBackup, ATaskCountsAfterItsNodeHasLeftTheSwarm) {
+  ledger_.copies.at(0).is_empty = true;
+  docker_.nodes.erase(docker_.nodes.begin());
+  EXPECT_THAT(pass().warnings[warning_code::kVolumeLost], testing::HasSubstr("node a, and has no backup"));
+}
+
 TEST_P(LostWithoutBackup, AnotherVolumeOfItsServiceIsRestoredFirst) {
   Json spec = docker_.services[0].spec;
   spec["TaskTemplate"]["ContainerSpec"]["Mounts"][1] = {{"Type", "volume"}, {"Source", "saved"}, {"Target", "/s"}};

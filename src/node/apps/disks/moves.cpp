@@ -75,21 +75,14 @@ void DiskPass::move(KeptDisk& disk) {
   const std::string successor = disk.move.successor;
   if (!is_in_service(successor) && abandon_move(disk, successor + " is gone", false)) return;
   if (taken_.contains(Place(successor)) && abandon_move(disk, successor + " has got a volume", false)) return;
-  const auto tried = book_.tried.find(key_of({.kind = DiskCall::kCreate, .snapshot = disk.snapshot.id}));
-  const int64_t last_try = tried == book_.tried.end() ? 0 : tried->second;
   for (DiskStep before = DiskStep::kNone; disk.state == DiskState::kMoving && before != disk.move.step;) {
     before = disk.move.step;
     take_step(disk);
   }
   if (disk.state != DiskState::kMoving) return;
-  // A volume that is created without an answer is left over. So the last call comes when the time is up.
   const bool awaits_answer = !disk.move.token.empty() && disk.move.copy.empty();
-  const int64_t waited = (awaits_answer ? last_try : now_) - disk.move.since;
-  if (const int64_t timeout = rules_of(disk.move).timeout; timeout != 0 && waited >= timeout) {
-    std::erase_if(plan_.calls, [&](const DiskCall& each) {
-      return each.kind == DiskCall::kCreate && each.token == disk.move.token;
-    });
-    disk.move.token.clear();
+  if (const int64_t timeout = rules_of(disk.move).timeout;
+      timeout != 0 && !awaits_answer && now_ - disk.move.since >= timeout) {
     abandon_move(disk, fmt::format("it has waited {} seconds for {}", timeout, awaited_by(disk)), true);
   } else {
     explain_move(disk);

@@ -54,12 +54,12 @@ PlacedVolumes follow_tasks(const VolumeView& view, VolumeLedger& ledger) {
   for (const SwarmTask& task : view.docker.tasks) {
     if (task.spec.mounts.empty() || task.state < TaskState::kStarting || task.state == TaskState::kRejected) continue;
     const Place place(instances[task.node_id]);
-    if (place == Place()) continue;
     for (const std::string& volume : task.spec.volumes) {
       int64_t& time = last_use[{place, volume}];
       time = std::max(time, task.should_run() ? view.now + 1 : whole_seconds(task.status_time));
       if (task.should_run()) open[place].insert(volume);
     }
+    if (place == Place()) continue;
     const Service* service = services[task.service_id];
     const VolumeUser* user = service == nullptr ? nullptr : find_user(users[service->app], service->name);
     if (user != nullptr && task.should_run() && task.spec.volumes == service->task.volumes &&
@@ -67,7 +67,10 @@ PlacedVolumes follow_tasks(const VolumeView& view, VolumeLedger& ledger) {
       note_stray_task(view, *user, place, label_number(service->labels, kHeldLabel) > 0, ledger);
   }
   for (VolumeCopy& copy : ledger.copies) {
-    if (copy.is_empty && copy.is_live() && last_use[{copy.place, copy.name}] > copy.since) copy.is_empty = false;
+    if (!copy.is_empty || !copy.is_live()) continue;
+    // A task does not tell its instance once the swarm has removed its node.
+    const Place place = view.node_of(copy.place.name) == nullptr ? Place() : copy.place;
+    if (last_use[{place, copy.name}] > copy.since) copy.is_empty = false;
   }
   return open;
 }
