@@ -60,6 +60,7 @@ class KeepingData(DataCase):
         small = {"resources": {"reservations": {"memory": "64M"}}, "replicas": 2}
         stop_first = {"update_config": {"order": "stop-first", "monitor": "5s"}}
         database = with_deploy(DATABASE | {"volumes": ["data:/data"]}, **small, **stop_first)
+        database = with_deploy(database, labels={"terrace.colocate": "false"})
         web = with_deploy(DATABASE | {"tmpfs": ["/data"]}, **small, **stop_first)
         self.deploy("wiki", {"db": database, "web": web}, volumes={"data": {}})
         before = self.containers("wiki_db")

@@ -37,6 +37,7 @@ class Snapshots(lab.LabCase):
             self.both_databases_come_back_after_a_reboot,
             self.a_disk_that_fills_loses_its_snapshot,
             self.a_killed_backup_and_agent_leave_no_snapshot,
+            self.a_folder_of_the_data_disk_comes_back,
         ):
             with self.subTest(part.__name__):
                 part()
@@ -56,6 +57,22 @@ class Snapshots(lab.LabCase):
             container = self.one.docker(WORKER, "ps", "-qf", f"name=shop_{database}").strip()
             self.assertLessEqual(writes, self.writers.stored(database, WORKER, container))
         self.assertEqual(self.one.failed_units(WORKER), [])
+
+    def a_folder_of_the_data_disk_comes_back(self) -> None:
+        folder = pathlib.Path(self.one.folder.name) / "ledger"
+        folder.mkdir()
+        script = "while :; do date >>/ledger/log; sleep 0.1; done"
+        service = self.writers.compose()["services"]["sqlite"] | {"command": ["sh", "-c", script], "user": "0"}
+        service["volumes"] = ["/opt/data/ledger:/ledger", "/opt/data/ledger.conf:/conf"]
+        (folder / "compose.yaml").write_text(json.dumps({"services": {"clerk": service}}))
+        self.one.sh(WORKER, "mkdir /opt/data/ledger && cd /opt/data && echo saved | tee ledger/page ledger.conf")
+        self.terrace("apps", "deploy", str(folder))
+        self.terrace("apps", "backup", "ledger")
+        self.assertIn("/opt/data/ledger (gap: without /opt/data/ledger.conf)", self.terrace("apps", "backups", "ledger"))
+        self.one.sh(WORKER, "cd /opt/data && echo later | tee ledger/page ledger/more ledger.conf")
+        self.terrace("apps", "restore", "-auto-approve", "ledger")
+        found = self.one.sh(WORKER, "cd /opt/data && ls -A ledger && cat ledger/page ledger.conf")
+        self.assertEqual(found.split(), ["log", "page", "saved", "later"])
 
     def begin_slow_backup(self) -> None:
         """Stops restic while it reads the snapshot."""

@@ -21,6 +21,7 @@ class SharingVolumes(BackupCase):
         self.services = self.compose["services"]
         for part in (
             self.an_import_reaches_the_reader,
+            self.replicas_share_their_volume,
             self.replicas_have_copies_that_a_restore_keeps_apart,
             self.a_restore_takes_one_volume_and_its_secret,
             self.a_copy_for_staging_has_its_own_volumes,
@@ -59,8 +60,16 @@ class SharingVolumes(BackupCase):
         self.assert_serves("1")
         self.assertEqual(self.volumes()["shop_uploads"]["services"], ["files", "upload"])
 
+    def replicas_share_their_volume(self) -> None:
+        self.terrace("apps", "scale", "shop", "files=2")
+        self.assertEqual(self.listings("shop_files"), [["1"], ["1"]])
+
     def replicas_have_copies_that_a_restore_keeps_apart(self) -> None:
-        self.assertIn("terrace.colocate", self.terrace("apps", "scale", "shop", "files=2"))
+        unlabelled = self.services["files"]
+        self.services["files"] = with_deploy(unlabelled, labels={"terrace.colocate": "false"})
+        self.deploy_site()
+        self.services["files"] = unlabelled
+        self.assertIn("separate copy", " ".join(self.deploy_site().split()), "it keeps the copies that it has")
         self.terrace("apps", "backup", "shop")
         self.upload(2)
         self.terrace(*OVERWRITE, "shop")

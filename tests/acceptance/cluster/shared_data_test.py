@@ -160,6 +160,22 @@ class SharedData(unittest.TestCase, reports.Reports):
             stored = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
             self.assertEqual((done.returncode, stored.get("scales", {})), (code, {} if code else {"web": count}))
 
+    def test_a_restore_leaves_out_a_folder_that_another_application_mounts(self) -> None:
+        names = "shop_data", "/opt/data/own", "/opt/data/both"
+        compose = project({}, volumes=["data:/data", "/opt/data/own:/own", "/opt/data/both:/both", "/srv:/srv"])
+        copy = {"app": "shop", "instance": "i-1", "supported": True, "services": ["web"]}
+        volumes = [copy | {"name": name, "id": name} for name in names]
+        volumes.append(copy | {"app": "blog", "name": "/opt/data/both/inner", "id": "blog's"})
+        shop = {"name": "shop", "state": "running", "version": "v1", "request": "r1", "services": []}
+        self.run_shop(compose, {}, parts=[{"instance": "i-1", "snapshot": "aaaabbbb", "volumes": names}], gaps=["/srv"])
+        data = {"backups": True, "volumes": volumes, "jobs": []}
+        self.put("apps/status", {"time": reports.ago(0), "applications": [shop], "data": data})
+        self.assertIn("(gap: without /srv)", self.terrace("apps", "backups", "shop"))
+        self.assertIn("blog has", self.request("restore", "-volume=/opt/data/both", "shop", expect=1))
+        self.assertIn("/opt/data/both is left out, because the application blog", self.request("restore", "shop"))
+        job = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key=self.keys("jobs/")[0])["Body"])
+        self.assertEqual([each["name"] for each in job["copies"]], ["/opt/data/own", "shop_data"])
+
     def test_the_deletion_of_a_folders_volume_says_that_its_files_stay(self) -> None:
         self.run_shop(project(FOLDER), {})
         self.assertIn("/srv/shop", self.request("volumes", "delete", "-allow-data-loss", "shop_files"))

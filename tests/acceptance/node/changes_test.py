@@ -5,6 +5,7 @@ import json
 import os
 import time
 import unittest
+import unittest.mock
 from typing import Any
 
 import cancel_test
@@ -65,6 +66,26 @@ class Changes(cancel_test.RequestsCase):
         self.assertEqual((self.container("vault_web")["Image"], self.replicas("vault_web")), ("web:1", 1))
         outcomes = [("deploy", "cancelled"), ("secret", "succeeded"), ("scale", "cancelled")]
         self.assertEqual(self.outcomes("vault")[1:], outcomes)
+
+    def test_replicas_share_their_volume_unless_they_may_be_databases(self) -> None:
+        def project(db: dict[str, Any]) -> str:
+            services = {"web": {"image": "team/web:1", "volumes": ["files:/files"]}}
+            services["db"] = {"image": "postgres:17", "volumes": ["rows:/rows"]} | db
+            return self.app("site", json.dumps({"services": services, "volumes": {"files": {}, "rows": {}}}))
+
+        self.assertIn("terrace.colocate", self.fails(1, "check", project({"deploy": {"replicas": 2}})))
+        self.assertIn("terrace.colocate", self.fails(1, "deploy", project({"deploy": {"replicas": 2}})))
+        self.apps("deploy", project({}))
+        self.assertNotIn("separate copy", self.apps("scale", "site", "web=2"))
+        self.assertEqual((self.replicas("site_web"), self.spec("site_web")["Labels"]["terrace.colocate"]), (2, "true"))
+        self.assertIn("terrace.colocate", self.fails(1, "scale", "site", "db=2"))
+        terrace = self.cluster.terrace
+        with unittest.mock.patch.object(terrace, "program", str(releases.terrace(releases.LAST) / "terrace")):
+            self.assertIn("terrace.colocate", self.fails(1, "scale", "site", "db=2"))
+        self.assertEqual(self.replicas("site_db"), 1)
+        self.apps("deploy", project({"deploy": {"labels": {"terrace.colocate": "true"}}}))
+        self.apps("scale", "site", "db=2")
+        self.apps("remove", "-auto-approve", "site")
 
     def test_the_last_release_sends_and_cancels_changes(self) -> None:
         terrace = self.cluster.terrace

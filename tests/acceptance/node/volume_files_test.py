@@ -254,6 +254,32 @@ class Files(unittest.TestCase):
                 self.assertIn("pause\n", life.lines)
                 self.assert_saved(life)
 
+    def test_a_folder_of_the_node_is_saved_in_the_pause_and_a_single_file_is_named(self) -> None:
+        life = self.calm_life(on_btrfs=True)
+        name = "%2Fopt%2Fdata%2Fa%20b"
+        folder = life.home.root / "volumes" / name
+        folder.mkdir()
+        Editor(folder, life.dice).edit(15)
+        file = folder.with_name("%2Fopt%2Fdata%2Fa.db")
+        file.write_text("rows")
+        saved = describe(folder)
+        life.back_up()
+        self.assertLessEqual({"pause\n", f"files={file.name}\n"}, set(life.lines))
+        file.unlink()
+        Editor(folder, life.dice).edit(15)
+        life.step(life.home, "fetch", SNAPSHOT=life.snapshot, SOURCES=f"{name}={name} shop_data=shop_data")
+        life.step(life.home, "swap")
+        self.assertEqual(describe(folder), saved)
+
+    def test_a_claim_creates_a_folder_and_refuses_one_with_files(self) -> None:
+        life = self.calm_life()
+        claim = {"UNKNOWN": "", "FOLDERS": "/opt/data/a b/c\n/opt/data/d"}
+        life.step(life.home, "claim", **claim)
+        (life.home.root / "opt/data/a b/c/file").write_text("another's")
+        self.assertTrue((life.home.root / "opt/data/d").is_dir())
+        with self.assertRaisesRegex(AssertionError, "/opt/data/a b/c is not empty"):
+            life.step(life.home, "claim", **claim)
+
     def test_a_snapshot_that_is_dropped_gives_no_backup_of_what_was_left(self) -> None:
         life = self.calm_life(on_btrfs=True)
         life.edit(25)

@@ -159,6 +159,7 @@ void ModelLeader::submit(const std::string& app, const AppRecord& record, const 
     nlohmann::json spec{{"Name", app + "_" + name}, {"Labels", service.labels}};
     spec["Labels"].update({{docker::kStackLabel, app}, {docker::kDeployLabel, "d"}});
     if (service.is_idle()) spec["Labels"][docker::kIdleLabel] = "true";
+    if (version.sharing.contains(name)) spec["Labels"]["terrace.colocate"] = "true";
     if (service.mode == docker::ServiceMode::kReplicatedJob) {
       spec["Mode"]["ReplicatedJob"]["TotalCompletions"] = is_stopped ? 0 : replicas;
     } else {

@@ -30,7 +30,7 @@ Json new_service(Scenario& dice) {
   if (kind == 1) service["deploy"]["labels"]["terrace.schedule"] = "@hourly";
   if (kind == 2) service["x-migration"] = true;
   if (kind >= 3 && kind <= 5) service["deploy"]["replicas"] = 2 + dice.draw_below(2);
-  if (kind == 5) service["deploy"]["labels"]["terrace.colocate"] = "true";
+  if (kind == 5) service["x-sharing"] = true;  // the others have separate copies, as in a version of 0.4.0
   if (dice.draw() < 0.08)
     service["deploy"]["placement"]["constraints"] = {"node.labels.zone == " + std::to_string(dice.draw_below(2))};
   return service;
@@ -75,7 +75,11 @@ app::Composition stored_version(const Json& project) {
   };
   const auto package = app::package_application("shop", read, {});
   if (!package.ok()) throw std::logic_error(package.error().summary);
-  return package->composition;
+  app::Composition version = package->composition;
+  for (const auto& [name, service] : project.at("services").items()) {
+    if (service.contains("x-sharing")) version.sharing.insert(name);
+  }
+  return version;
 }
 
 }  // namespace terrace::simulation

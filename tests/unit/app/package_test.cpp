@@ -144,7 +144,6 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_service_with("ports: ['127.0.0.1:81:80']"), "opens port 81 to the whole VPC"},
       {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"),
        "while no node has that disk: data, web-b-cf3d17."},
-      {web_service_with("volumes: [/b], scale: 2"), "terrace.colocate"},
       {web_service_with("volumes: [/b], deploy: {mode: global}"), "not backed up"},
       {web_service_with("deploy: {labels: {terrace.colocate: true}}"), "has no effect"},
       {web_service_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},

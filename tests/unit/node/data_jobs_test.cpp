@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "app/backups/restore_scope.h"
+#include "app/backups/restored_copies.h"
 #include "app/volumes/copies.h"
 #include "base/loop.h"
 #include "node/apps/data/backup_schedule.h"
@@ -1024,6 +1025,154 @@ TEST(DataJobs, AnotherNameOfItsFilesTiesAVolume) {
       EXPECT_EQ(world.view().is_tied(world.copy()), is_tied) << own << other;
     }
   }
+}
+
+// Gives a service a bind mount. One that it writes to has a copy on each of `instances`.
+void mount_folder(DataWorld& world, const std::string& app, const std::string& name, const std::string& folder,
+                  const std::vector<std::string>& instances = {"i-a"}) {
+  std::vector<Service>& services = world.docker.services;
+  auto service = std::ranges::find(services, app + "_" + name, &Service::full_name);
+  Json spec = service == services.end() ? Json{{"Name", app + "_" + name}} : service->spec;
+  spec["Labels"] = {{kStackLabel, app}, {kDeployLabel, "d"}};
+  spec["Mode"]["Replicated"]["Replicas"] = std::max<size_t>(instances.size(), 1);
+  spec["TaskTemplate"]["ContainerSpec"]["Mounts"].push_back(
+      {{"Type", "bind"}, {"Source", folder}, {"Target", folder}, {"ReadOnly", instances.empty()}});
+  (service == services.end() ? services.emplace_back() : *service) = parse_service({{"ID", name}, {"Spec", spec}});
+  for (const std::string& instance : instances) {
+    VolumeCopy* known = own_copy(world.ledger, app, folder, Place(instance));
+    VolumeCopy& copy = known != nullptr ? *known : adopt_copy(world.ledger, app, folder, Place(instance));
+    copy.state = CopyState::kInUse;
+    copy.services[name] = instances.size();
+  }
+}
+
+Json container_of(const DataWorld& world, const DataJob& job, DataStep::Kind kind) {
+  DataJob at_step = job;
+  at_step.next = static_cast<uint64_t>(std::ranges::find(job.steps, kind, &DataStep::kind) - job.steps.begin());
+  return data_run_spec(world.view(), world.book, at_step, {}).value().at("TaskTemplate").at("ContainerSpec");
+}
+
+std::map<std::string, std::string> binds_of(const Json& container) {
+  std::map<std::string, std::string> binds;
+  for (const Json& mount : container.at("Mounts")) {
+    if (mount.at("Type") == "bind") binds[mount.at("Source")] = mount.at("Target");
+  }
+  return binds;
+}
+
+TEST(DataJobs, ABackupHasEachWrittenFolderOrNamesItAsAGap) {
+  DataWorld world(1);
+  for (const char* folder : {"/opt/data/a", "/opt/data/a.db", "/opt/data", "/opt/data/docker-volumes/x", "/srv",
+                             "/etc/localtime", "/var/run/docker.sock"})
+    mount_folder(world, "shop", "db", folder);
+  mount_folder(world, "shop", "db", "/opt/data/read", {});
+  mount_folder(world, "shop", "agent", "/opt/data/global", {});
+  world.docker.services.back().mode = ServiceMode::kGlobal;
+  world.docker.services.back().task.mounts.at(0).holds_data = true;
+  world.run_until(kSave, {{"job", {DataJobKind::kBackup, "shop", world.now}}});
+  DataJob& saving = world.book.jobs.back();
+  std::vector<LogLine> lines(2);
+  lines[0].text = "files=%2Fopt%2Fdata%2Fa.db";
+  lines[1].text = "result snapshot=aaaabbbb kib=1 since=0 pause=1";
+  records::Run run;
+  run.state = RunState::kSucceeded;
+  finish_step(world.view(), world.book, saving, read_run_output(saving.step(), run, lines).value());
+  const DataJob job = world.finish(0);
+  EXPECT_EQ(job.state, DataJobState::kSucceeded);
+  EXPECT_EQ(binds_of(container_of(world, job, kSave)).at("/opt/data/a"), "/volumes/%2Fopt%2Fdata%2Fa");
+  EXPECT_THAT(job.backup.volumes(), ElementsAre("/opt/data/a", "shop_data"));
+  EXPECT_THAT(job.backup.gaps,
+              ElementsAre("/opt/data", "/opt/data/a.db", "/opt/data/docker-volumes/x", "/opt/data/global", "/srv"));
+  EXPECT_THAT(world.pass(5 * kHour), testing::Not(testing::Contains(DataJobKind::kBackup))) << "no gap is tried again";
+}
+
+TEST(DataJobs, ANewFolderIsBackedUpWithinAnHour) {
+  DataWorld world(1);
+  world.run({DataJobKind::kBackup, "shop"}, 0);
+  mount_folder(world, "shop", "db", "/opt/data/a");
+  world.pass(kHour + (kHour / 4));
+  EXPECT_THAT(world.backups["shop"].back().volumes(), testing::Contains("/opt/data/a"));
+}
+
+TEST(DataJobs, NoRestoreReplacesAFolderThatAnotherMountsOrThatTheBackupLacks) {
+  const std::vector<std::string> folders = {"/opt/data/a", "/opt/data/a/b", "/opt/data/a/c", "/opt/data/ab"};
+  const auto lies_in = [](const std::string& inner, const std::string& outer) {
+    return (inner + "/").starts_with(outer + "/");
+  };
+  size_t restored = 0, left = 0;
+  for (unsigned seed = 0; seed < 200; ++seed) {
+    SCOPED_TRACE(seed);
+    DataWorld world(seed);
+    std::set<std::string> saved, untouched;
+    for (const std::string& folder : folders) {
+      if (world.dice() % 2 == 0) mount_folder(world, "shop", "db", *saved.insert(folder).first);
+    }
+    DataRequest request{.kind = DataJobKind::kRestore, .app = "shop"};
+    request.source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+    const std::string& later = folders.at(world.dice() % 4);
+    if (world.dice() % 2 == 0 && !saved.contains(later)) mount_folder(world, "shop", "db", *untouched.insert(later).first);
+    const std::string others = world.dice() % 2 == 0 ? folders.at(world.dice() % 4) : "/srv";
+    mount_folder(world, "blog", "web", others,
+                 world.dice() % 2 == 0 ? std::vector<std::string>() : std::vector<std::string>{"i-a"});
+    const bool is_written = world.docker.services.back().task.mounts.at(0).holds_data;
+    const auto must_stay = [&](const std::string& folder) {
+      return lies_in(others, folder) || (is_written && lies_in(folder, others)) ||
+             std::ranges::any_of(untouched, [&](const std::string& each) { return lies_in(each, folder); });
+    };
+    const std::vector<VolumeReport> present = volume_reports(world.view());
+    request.copies = match_copies(*request.source, {"shop", users_in(world.docker.services, "shop"), present}).value();
+    EXPECT_EQ(plan_restore(world.view(), request).ok(), std::ranges::none_of(saved, must_stay));
+
+    // As the command does.
+    const DataRequest whole = request;
+    left += std::erase_if(*request.copies,
+                          [&](const RestoredCopy& each) { return !why_folder_stays(each, whole, present).empty(); });
+    const DataJob job = world.run(request, 0);
+    ASSERT_EQ(job.state, DataJobState::kSucceeded) << job.error;
+    const std::map<std::string, std::string> swapped = binds_of(container_of(world, job, kSwap));
+    restored += swapped.size();
+    for (const std::string& folder : folders) {
+      const auto has_it = [&](const auto& each) { return lies_in(folder, each.first); };
+      if (saved.contains(folder) || untouched.contains(folder)) {
+        const bool is_replaced = saved.contains(folder) && !must_stay(folder);
+        EXPECT_EQ(std::ranges::count_if(swapped, has_it), is_replaced ? 1 : 0) << folder;
+      }
+    }
+  }
+  EXPECT_GT(std::min(restored, left), 50);
+}
+
+TEST(DataJobs, ALostFolderComesBackNextToItsServicesVolume) {
+  DataWorld world(1);
+  mount_folder(world, "shop", "db", "/opt/data/a");
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.docker.nodes.erase(world.docker.nodes.begin());
+  for (VolumeCopy& copy : world.ledger.copies) copy.state = CopyState::kLost;
+  EXPECT_THAT(world.view().lost_volumes("shop"), ElementsAre("/opt/data/a", "shop_data"));
+  const DataJob job = world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 0);
+  ASSERT_EQ(job.state, DataJobState::kSucceeded) << job.error;
+  EXPECT_EQ(copies_of(world.ledger, "shop", "/opt/data/a").at(0)->place.name, world.home());
+  const Json claim = container_of(world, job, kClaim);
+  EXPECT_THAT(binds_of(claim), ElementsAre(testing::Key("/opt/data"))) << "the folder does not exist there yet";
+  EXPECT_THAT(claim.at("Env"), testing::IsSupersetOf({"FOLDERS=/opt/data/a", "UNKNOWN=shop_data"}));
+}
+
+TEST(DataJobs, ALostCopyOfAFolderReplacesNoOtherCopy) {
+  DataWorld world(1);
+  mount_folder(world, "shop", "web", "/opt/data/a", {"i-a", "i-b"});
+  DataRequest request{.kind = DataJobKind::kRestore, .app = "shop", .scope = {.is_for_lost = true}};
+  request.source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  world.docker.nodes.erase(world.docker.nodes.begin() + 1);
+  world.ledger.copies.back().state = CopyState::kLost;
+  const std::vector<VolumeReport> present = volume_reports(world.view());
+  request.copies = match_copies(*request.source, {"shop", users_in(world.docker.services, "shop"), present}).value();
+  narrow_restore(request, present);
+  request.skips_backup = true;
+  std::vector<std::string> swapped;
+  for (const DataStep& step : DataSteps(plan_restore(world.view(), request).value())) {
+    if (step.kind == kSwap) swapped.push_back(step.place.name);
+  }
+  EXPECT_THAT(swapped, ElementsAre("i-c"));
 }
 
 // Returns the job after no node has accepted tasks for `outage` seconds.

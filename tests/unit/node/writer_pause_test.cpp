@@ -29,16 +29,19 @@ struct PausingNode final : Network, Processes {
 
   std::string respond(const std::string& url) {
     const auto has = [&](const std::string& part) { return url.find(part) != std::string::npos; };
-    const Json mounts = Json::array({{{"Type", "volume"}, {"RW", true}, {"Name", "shop_data"}}});
+    const auto mounts = [&](const std::string& id) {
+      return Json::array({folders.contains(id) ? Json{{"Type", "bind"}, {"RW", true}, {"Source", folders.at(id)}}
+                                               : Json{{"Type", "volume"}, {"RW", true}, {"Name", "shop_data"}}});
+    };
     if (has("/logs")) return rfc3339(clock.wall()) + "  " + last_line + "\n";
     if (has(kPauseLabel))
-      return Json::array({{{"Id", "backup"}, {"Labels", {{kPauseLabel, "60"}}}, {"Mounts", mounts}}}).dump();
+      return Json::array({{{"Id", "backup"}, {"Labels", {{kPauseLabel, "60"}}}, {"Mounts", mounts("backup")}}}).dump();
     is_signalled = is_signalled || has("USR1");
     Json tasks = Json::array();
     for (const std::string id : {"a", "b", "c"}) {
       if (url.ends_with(id + "/pause")) paused.insert(id);
       if (url.ends_with(id + "/unpause")) paused.erase(id);
-      tasks.push_back({{"Id", id}, {"State", paused.contains(id) ? "paused" : "running"}, {"Mounts", mounts}});
+      tasks.push_back({{"Id", id}, {"State", paused.contains(id) ? "paused" : "running"}, {"Mounts", mounts(id)}});
     }
     return has(kTaskIdLabel) ? tasks.dump() : "{}";
   }
@@ -51,6 +54,7 @@ struct PausingNode final : Network, Processes {
 
   std::string refused;  // the end of a request's path
   std::string last_line = "pause";
+  std::map<std::string, std::string> folders;  // that a container has in place of the volume
   std::set<std::string> paused;
   bool is_signalled = false;
   bool is_started = false;
@@ -85,6 +89,16 @@ TEST(WriterPause, AWriterThatDockerRefusesKeepsNoOtherPaused) {
     node.pass();
     EXPECT_THAT(node.paused, IsEmpty());
   }
+}
+
+TEST(WriterPause, TheWritersOfAFolderArePausedByAnyOfItsPaths) {
+  PausingNode node;
+  node.folders = {{"backup", "/opt/data/a"}, {"a", "/var/opt/data/a/b"}, {"b", "/opt/data"}, {"c", "/opt/data/ab"}};
+  node.pass();
+  EXPECT_THAT(node.paused, testing::ElementsAre("a", "b"));
+  node.last_line = "resume";
+  node.pass();
+  EXPECT_THAT(node.paused, IsEmpty());
 }
 
 TEST(WriterPause, AFailureEndsNoPauseThatTheBackupReliesOn) {

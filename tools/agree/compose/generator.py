@@ -207,7 +207,7 @@ class Generator:
         second = self.service(inner) | {"extends": self.one("first", {"service": "first"})}
         # Compose loses a list's entry that equals one which is already overridden: docs/differences.md.
         first = {key: each for key, each in self.service(inner).items() if key not in second}
-        self.write(path, {"services": {"first": first | {"image": "base:1"}, "second": second}})
+        self.write(path, {"services": {"first": first | {"image": "team/base:1"}, "second": second}})
         return {"file": name, "service": "second"}
 
     def include(self, directory: str) -> Any:
@@ -221,7 +221,7 @@ class Generator:
             entry["env_file"] = self.file(directory, variables)
         else:
             self.files[posixpath.join(inner, ".env")] = variables
-        service = self.service(inner, 9000) | {"image": "included:${A}"}
+        service = self.service(inner, 9000) | {"image": "team/included:${A}"}
         self.write(posixpath.join(directory, "sub/compose.yaml"), {"services": {"included": service}})
         if self.chance(0.3):
             entry["path"].append("sub/more.yaml")
@@ -232,7 +232,7 @@ class Generator:
         is_listed = self.chance(0.3)
         directory = "deploy" if is_listed and self.chance(0.3) else ""
         ports = {"web": 8000, "db": 8100}
-        services = {name: self.service(directory, port) | {"image": f"{name}:${{A}}"} for name, port in ports.items()}
+        services = {name: self.service(directory, port) | {"image": f"team/{name}:${{A}}"} for name, port in ports.items()}
         main = {"x-common": Tagged("&common", self.service(directory)), "services": services}
         main |= self.resources(directory)
         if self.chance(0.4):
@@ -243,7 +243,7 @@ class Generator:
         if self.chance(0.3):
             services["web"]["depends_on"] = self.one(["db"], {"db": {"condition": "service_completed_successfully"}})
         if self.chance(0.4):
-            services["extra"] = self.service(directory) | {"image": "extra", "profiles": self.some("p", "q")}
+            services["extra"] = self.service(directory) | {"image": "team/extra", "profiles": self.some("p", "q")}
             fixed["COMPOSE_PROFILES"] = self.one("", "p", "r,q", "*")
         if self.chance(0.35):
             main["include"] = [self.include(directory)]
