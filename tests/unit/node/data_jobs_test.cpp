@@ -1110,7 +1110,8 @@ TEST(DataJobs, NoRestoreReplacesAFolderThatAnotherMountsOrThatTheBackupLacks) {
     DataRequest request{.kind = DataJobKind::kRestore, .app = "shop"};
     request.source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
     const std::string& later = folders.at(world.dice() % 4);
-    if (world.dice() % 2 == 0 && !saved.contains(later)) mount_folder(world, "shop", "db", *untouched.insert(later).first);
+    if (world.dice() % 2 == 0 && !saved.contains(later))
+      mount_folder(world, "shop", "db", *untouched.insert(later).first);
     const std::string others = world.dice() % 2 == 0 ? folders.at(world.dice() % 4) : "/srv";
     mount_folder(world, "blog", "web", others,
                  world.dice() % 2 == 0 ? std::vector<std::string>() : std::vector<std::string>{"i-a"});
