@@ -68,7 +68,9 @@ class Snapshots(lab.LabCase):
         self.one.sh(WORKER, "mkdir /opt/data/ledger && cd /opt/data && echo saved | tee ledger/page ledger.conf")
         self.terrace("apps", "deploy", str(folder))
         self.terrace("apps", "backup", "ledger")
-        self.assertIn("/opt/data/ledger (gap: without /opt/data/ledger.conf)", self.terrace("apps", "backups", "ledger"))
+        self.assertIn(
+            "/opt/data/ledger (gap: without /opt/data/ledger.conf)", self.terrace("apps", "backups", "ledger")
+        )
         self.one.sh(WORKER, "cd /opt/data && echo later | tee ledger/page ledger/more ledger.conf")
         self.terrace("apps", "restore", "-auto-approve", "ledger")
         found = self.one.sh(WORKER, "cd /opt/data && ls -A ledger && cat ledger/page ledger.conf")

@@ -232,7 +232,9 @@ class Generator:
         is_listed = self.chance(0.3)
         directory = "deploy" if is_listed and self.chance(0.3) else ""
         ports = {"web": 8000, "db": 8100}
-        services = {name: self.service(directory, port) | {"image": f"team/{name}:${{A}}"} for name, port in ports.items()}
+        services = {
+            name: self.service(directory, port) | {"image": f"team/{name}:${{A}}"} for name, port in ports.items()
+        }
         main = {"x-common": Tagged("&common", self.service(directory)), "services": services}
         main |= self.resources(directory)
         if self.chance(0.4):
