@@ -5,8 +5,10 @@ import contextlib
 import json
 import os
 import pathlib
+import pwd
 import random
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -228,14 +230,24 @@ class Deploy(InFolder):
         self.assertIn("The network shop_default can't be changed", self.deploy("-detach", code=1))
         self.assertEqual(self.stored(), before)
 
+    def change_user(self, before, after):
+        """Rewrites the stored versions, so that the user who runs the test is `after`, and no longer `before`."""
+        me = f"{pwd.getpwuid(os.getuid()).pw_name}@{socket.gethostname()}"
+        listed = self.s3.list_objects_v2(Bucket=self.bucket, Prefix="etcd/apps/versions/").get("Contents", [])
+        for each in listed if before != after else []:
+            version = json.load(self.s3.get_object(Bucket=self.bucket, Key=each["Key"])["Body"])
+            version["who"] = {me: before, after: me}[version["who"]]
+            self.s3.put_object(Bucket=self.bucket, Key=each["Key"], Body=json.dumps(version))
+
     def test_a_project_overwrites_only_the_secrets_that_deploys_have_sent(self):
         """The model has the stored value, whether a deploy has sent it, and who has had it."""
         terrace, generator = self.cluster.terrace, random.Random(989)
         name = "/harbor/apps/secrets/shop/password"
-        files = {"ada": "value-0", "bob": "value-0"}
+        files, who = {"ada": "value-0", "bob": "value-0"}, "ada"
         stored, holders, earlier, outcomes = None, set(), set(), collections.Counter()
         for step in range(40):
-            who = terrace.environment["USER"] = generator.choice(sorted(files))
+            before, who = who, generator.choice(sorted(files))
+            self.change_user(before, who)
             action = generator.choice(["deploy", "deploy", "edit", "edit", "take", "set", "aws"]) if step else "deploy"
             if action in ("set", "aws"):
                 earlier |= {stored} if holders else set()

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/try.h"
+
 namespace terrace::node::disk_plan_test {
 
 // Returns whether a move that began at 0 still asks for its volume after these failures, each at its time.
