@@ -74,7 +74,8 @@ Seen seen_by(const ReadVersion& version, const std::string& name) {
       render("shop", "v", with_images(composition, *version.version.images), {}, version.version.secrets).value();
   const Json& service = composition.document["services"][name];
   const AppService typed = read_services(composition).at(name);
-  for (const std::string& network : typed.networks) EXPECT_TRUE(composition.document["networks"].contains(network));
+  for (const std::string& network : typed.networks)
+    EXPECT_TRUE(network == "default" || composition.document["networks"].contains(network));
   const auto key = [&](const char* part) {
     return service[part][0].is_string() ? service[part][0].get<std::string>() : text_at(service[part][0], "source");
   };
@@ -87,7 +88,7 @@ Seen seen_by(const ReadVersion& version, const std::string& name) {
           version.version.secrets.at(secret),
           mounts_in("shop", composition, typed).volumes,
           typed.networks,
-          service["environment"]};
+          object_at(service, "environment")};
 }
 
 TEST(Mix, EachServiceGetsWhatItHadInItsOwnVersion) {
