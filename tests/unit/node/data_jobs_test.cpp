@@ -1046,10 +1046,14 @@ void mount_folder(DataWorld& world, const std::string& app, const std::string& n
   }
 }
 
-Json container_of(const DataWorld& world, const DataJob& job, DataStep::Kind kind) {
-  DataJob at_step = job;
-  at_step.next = static_cast<uint64_t>(std::ranges::find(job.steps, kind, &DataStep::kind) - job.steps.begin());
-  return data_run_spec(world.view(), world.book, at_step, {}).value().at("TaskTemplate").at("ContainerSpec");
+// Takes the request's job up to its first run of this kind, and returns that run's container.
+Json container_at(DataWorld& world, DataStep::Kind kind, DataRequest request) {
+  request.time = ++world.now;
+  world.run_until(kind, {{std::to_string(world.now), request}});
+  return data_run_spec(world.view(), world.book, world.book.jobs.back(), {})
+      .value()
+      .at("TaskTemplate")
+      .at("ContainerSpec");
 }
 
 std::map<std::string, std::string> binds_of(const Json& container) {
@@ -1069,7 +1073,7 @@ TEST(DataJobs, ABackupHasEachWrittenFolderOrNamesItAsAGap) {
   mount_folder(world, "shop", "agent", "/opt/data/global", {});
   world.docker.services.back().mode = ServiceMode::kGlobal;
   world.docker.services.back().task.mounts.at(0).holds_data = true;
-  world.run_until(kSave, {{"job", {DataJobKind::kBackup, "shop", world.now}}});
+  const Json container = container_at(world, kSave, {DataJobKind::kBackup, "shop"});
   DataJob& saving = world.book.jobs.back();
   std::vector<LogLine> lines(2);
   lines[0].text = "files=%2Fopt%2Fdata%2Fa.db";
@@ -1079,7 +1083,7 @@ TEST(DataJobs, ABackupHasEachWrittenFolderOrNamesItAsAGap) {
   finish_step(world.view(), world.book, saving, read_run_output(saving.step(), run, lines).value());
   const DataJob job = world.finish(0);
   EXPECT_EQ(job.state, DataJobState::kSucceeded);
-  EXPECT_EQ(binds_of(container_of(world, job, kSave)).at("/opt/data/a"), "/volumes/%2Fopt%2Fdata%2Fa");
+  EXPECT_EQ(binds_of(container).at("/opt/data/a"), "/volumes/%2Fopt%2Fdata%2Fa");
   EXPECT_THAT(job.backup.volumes(), ElementsAre("/opt/data/a", "shop_data"));
   EXPECT_THAT(job.backup.gaps,
               ElementsAre("/opt/data", "/opt/data/a.db", "/opt/data/docker-volumes/x", "/opt/data/global", "/srv"));
@@ -1128,9 +1132,8 @@ TEST(DataJobs, NoRestoreReplacesAFolderThatAnotherMountsOrThatTheBackupLacks) {
     const DataRequest whole = request;
     left += std::erase_if(*request.copies,
                           [&](const RestoredCopy& each) { return !why_folder_stays(each, whole, present).empty(); });
-    const DataJob job = world.run(request, 0);
-    ASSERT_EQ(job.state, DataJobState::kSucceeded) << job.error;
-    const std::map<std::string, std::string> swapped = binds_of(container_of(world, job, kSwap));
+    const std::map<std::string, std::string> swapped = binds_of(container_at(world, kSwap, request));
+    EXPECT_EQ(world.finish(0).state, DataJobState::kSucceeded);
     restored += swapped.size();
     for (const std::string& folder : folders) {
       const auto has_it = [&](const auto& each) { return lies_in(folder, each.first); };
@@ -1150,10 +1153,9 @@ TEST(DataJobs, ALostFolderComesBackNextToItsServicesVolume) {
   world.docker.nodes.erase(world.docker.nodes.begin());
   for (VolumeCopy& copy : world.ledger.copies) copy.state = CopyState::kLost;
   EXPECT_THAT(world.view().lost_volumes("shop"), ElementsAre("/opt/data/a", "shop_data"));
-  const DataJob job = world.run({.kind = DataJobKind::kRestore, .app = "shop", .source = source}, 0);
-  ASSERT_EQ(job.state, DataJobState::kSucceeded) << job.error;
+  const Json claim = container_at(world, kClaim, {.kind = DataJobKind::kRestore, .app = "shop", .source = source});
+  ASSERT_EQ(world.finish(0).state, DataJobState::kSucceeded);
   EXPECT_EQ(copies_of(world.ledger, "shop", "/opt/data/a").at(0)->place.name, world.home());
-  const Json claim = container_of(world, job, kClaim);
   EXPECT_THAT(binds_of(claim), ElementsAre(testing::Key("/opt/data"))) << "the folder does not exist there yet";
   EXPECT_THAT(claim.at("Env"), testing::IsSupersetOf({"FOLDERS=/opt/data/a", "UNKNOWN=shop_data"}));
 }
