@@ -27,7 +27,7 @@ class DiskJudge {
   void go_back(const std::string& identity, Files files) {
     for (const auto& [name, last] : given_up_[identity]) {
       if (files[name] == last || !judge_.is_latest(name, last)) continue;
-      if (files[name].line != last.line) judge_.excuse(name);
+      if (files[name].line != last.line) judge_.recover(name, files[name]);
       if (files[name].line == last.line) judge_.rewind(name, files[name]);
     }
   }

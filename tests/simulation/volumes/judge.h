@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "simulation/scenario.h"
@@ -26,7 +27,7 @@ class Judge {
   void touch(const std::string& service, const std::string& volume, Mark& mark, bool writes) {
     if (mark.line == 0) mark.line = ++counter_;
     int& latest = latest_[{volume, mark.line}];
-    if (mark.write != latest && !may_be_stale_.contains(volume))
+    if (mark.write != latest && !may_be_stale_.contains(volume) && !recovered_.contains({volume, mark.line, mark.write}))
       scenario_.violated(service + " sees an outdated copy of " + volume);
     latest = mark.write = writes ? ++counter_ : mark.write;
   }
@@ -45,6 +46,12 @@ class Judge {
     lines_.erase(volume);
     may_be_stale_.insert(volume);
     given_up_.insert(volume);
+  }
+
+  // The operator has chosen a snapshot in which a copy has another line.
+  void recover(const std::string& volume, Mark mark) {
+    excuse(volume);
+    recovered_.emplace(volume, mark.line, mark.write);
   }
 
   // The copy begins a new line. That is never the single machine's, unless it is still open which line is, or the
@@ -88,6 +95,7 @@ class Judge {
   std::map<std::string, std::set<int>> lines_;
   std::map<std::pair<std::string, int>, int> latest_;
   std::set<std::string> may_be_stale_;
+  std::set<std::tuple<std::string, int, int>> recovered_;
   Files unacknowledged_;
   std::set<std::string> given_up_;                  // and not restored since
   std::set<std::pair<std::string, int>> replaced_;  // the lines that a restore has ended

@@ -410,6 +410,7 @@ void Life::take_command() {
   if (kind < 11) {
     run_job("backup", {DataJobKind::kBackup, app});
   } else if (kind < 14) {
+    if (node::active_job(leader_.book, app) != nullptr) return settle();  // a run waits for it
     note("run", leader_.run(service) ? "" : "it does not start");
     leader_.pass();
   } else if (kind < 17) {

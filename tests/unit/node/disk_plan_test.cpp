@@ -12,7 +12,6 @@ bool keeps_asking(const std::vector<std::pair<int64_t, Error::Code>>& failures) 
   DiskBook book;
   book.disks.emplace_back().move.token = "token";
   for (const auto& [time, code] : failures) {
-    book.tried["create snap-1"] = time;
     note_result(book, {.kind = DiskCall::kCreate, .snapshot = "snap-1", .token = "token"}, fail_with(code, "no"), time);
   }
   return !book.disks[0].move.token.empty();
@@ -21,7 +20,6 @@ bool keeps_asking(const std::vector<std::pair<int64_t, Error::Code>>& failures) 
 TEST(DiskPlan, AVolumeWhoseAnswerIsLostIsAskedForAfterADenial) {
   EXPECT_FALSE(keeps_asking({{0, Error::kDenied}}));
   EXPECT_FALSE(keeps_asking({{0, Error::kOther}, {5, Error::kRefused}}));
-  EXPECT_FALSE(keeps_asking({{0, Error::kOther}, {600, Error::kOther}}));
   EXPECT_TRUE(keeps_asking({{0, Error::kOther}, {5, Error::kDenied}, {900, Error::kDenied}, {905, Error::kOther}}));
 }
 

@@ -62,6 +62,7 @@ DiskPlan DiskPass::run() && {
     if (disk.state == DiskState::kWaiting) find_successor(disk);
     if (disk.state == DiskState::kMoving) move(disk);
     if (disk.state == DiskState::kLost) follow_loss(disk);
+    if (disk.state == DiskState::kRetiring && disk.volume.empty()) find_stray(disk);
     if (disk.state == DiskState::kRetiring) delete_when_saved(disk);
     keep_snapshots(disk);
   }
@@ -107,10 +108,10 @@ bool DiskPass::is_in_service(const std::string& instance) const {
   return listed(instance) != nullptr && !listed(instance)->leaving() && !is_gone(instance);
 }
 
-// A leader of 0.4.0 calls the copies on a kept disk lost.
+// A leader of 0.4.0 calls the copies on a kept disk lost. A service may write before the ledger learns of its task.
 bool DiskPass::has_data(const KeptDisk& disk) const {
   return disk.former != Place() || std::ranges::any_of(view_.ledger.copies, [&](const VolumeCopy& copy) {
-           const bool is_blank = copy.is_missing || (copy.state == CopyState::kUnused && copy.is_empty);
+           const bool is_blank = copy.is_missing || (copy.state == CopyState::kUnused && copy.is_empty && copy.services.empty());
            return copy.place == disk.place && !is_blank && !disk.outside.contains(copy.name) &&
                   needs_disk(view_.swarm, copy);
          });

@@ -60,12 +60,14 @@ class DiskPass {
   void begin_step(KeptDisk& disk, DiskStep step);
   void move(KeptDisk& disk);
   void take_step(KeptDisk& disk);
+  void ask_for_copy(const KeptDisk& disk, int64_t retry_seconds);
   void create_copy(KeptDisk& disk);
   void clear_successor(KeptDisk& disk);
   void doubt_snapshot(KeptDisk& disk);
   void await_mount(KeptDisk& disk);
   void arrive(KeptDisk& disk, const VolumeInventory& inventory);
-  bool abandon_move(KeptDisk& disk, const std::string& why, bool blames_successor);
+  void find_stray(KeptDisk& stray);
+  void abandon_move(KeptDisk& disk, const std::string& why, bool blames_successor);
   void explain_move(KeptDisk& disk) const;
   void follow_orders(const KeptDisk& disk, const std::string& volume);
 

@@ -14,21 +14,10 @@ namespace {
 
 constexpr int64_t kIdlePlanSeconds = 60;
 constexpr int64_t kSlowPlanSeconds = 10;
-constexpr int64_t kCreationSeconds = 600;
 constexpr int64_t kHurrySeconds = 600;  // CloudTrail records each request, so what lasts longer is polled slowly
 
 std::string denial_text(const Error& error) {
   return fmt::format("IAM does not let the etcd nodes keep it ({}). Run \"terrace up etcd\".", error.message);
-}
-
-// A volume whose answer is lost would be left over. So only a refusal or a long failure gives up the token. A denial
-// tells nothing about an earlier call.
-void note_failed_creation(DiskMove& move, const Error& error, int64_t tried) {
-  if (error.code == Error::kDenied && tried != move.since) {
-    move.since = tried;
-  } else if (error.code == Error::kDenied || error.code == Error::kRefused || tried - move.since >= kCreationSeconds) {
-    move.token.clear();
-  }
 }
 
 }  // namespace
@@ -56,7 +45,10 @@ void note_result(DiskBook& book, const DiskCall& call, const Result<std::string>
     disk->is_protected = false;
     book.unkept[call.instance] = denial_text(error);
   }
-  if (call.kind == DiskCall::kCreate) note_failed_creation(disk->move, error, book.tried[key_of(call)]);
+  // A denial does not tell what an earlier call has created.
+  if (call.kind == DiskCall::kCreate &&
+      (error.code == Error::kRefused || (error.code == Error::kDenied && now == disk->move.since)))
+    disk->move.token.clear();
   add_event(book, {now, "failed", disk->volume, disk->place.name,
                    fmt::format("{} {} has failed: {}{}", kActions.at(call.kind),
                                call.snapshot.empty() ? call.volume : call.snapshot, error.message,

@@ -144,8 +144,8 @@ void DiskPass::follow_node(KeptDisk& disk) {
   const bool is_given_up = now_ < disk.given_up;
   if (is_given_up || !has_data(disk)) {
     const char* why = is_given_up ? "an operator has given it up" : "it has no volume";
-    if (disk.state != DiskState::kMoving || abandon_move(disk, why, false)) retire(disk, why);
-    return;
+    if (disk.state == DiskState::kMoving) abandon_move(disk, why, false);
+    return retire(disk, why);
   }
   if (disk.state == DiskState::kKept)
     enter(disk, DiskState::kWaiting,

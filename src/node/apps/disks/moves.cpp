@@ -11,6 +11,7 @@ namespace terrace::node {
 namespace {
 
 constexpr int64_t kMoveRetrySeconds = 5;
+constexpr int64_t kStrayRetrySeconds = 60;
 constexpr int64_t kDetachRetrySeconds = 15;
 constexpr int64_t kShutdownWaitSeconds = 300;  // before a detachment is forced
 constexpr int64_t kSlowStepSeconds = 600;      // after which an operator may prefer the last snapshot
@@ -67,22 +68,21 @@ void DiskPass::begin_step(KeptDisk& disk, DiskStep step) {
   disk.move.step = step;
   disk.move.since = now_;
   disk.missed = 0;
-  if (step == DiskStep::kCreate) disk.move.token = fmt::format("{}-{}", disk.snapshot.id, now_);
+  // A move that was abandoned in this second has left its token in a further entry.
+  if (step == DiskStep::kCreate) disk.move.token = fmt::format("{}-{}-{}", disk.snapshot.id, now_, disks_.size());
   note(disk, to_string(step), fmt::format("The disk of {} waits for {}.", disk.place.name, awaited_by(disk)));
 }
 
 void DiskPass::move(KeptDisk& disk) {
   const std::string successor = disk.move.successor;
-  if (!is_in_service(successor) && abandon_move(disk, successor + " is gone", false)) return;
-  if (taken_.contains(Place(successor)) && abandon_move(disk, successor + " has got a volume", false)) return;
+  if (!is_in_service(successor)) return abandon_move(disk, successor + " is gone", false);
+  if (taken_.contains(Place(successor))) return abandon_move(disk, successor + " has got a volume", false);
   for (DiskStep before = DiskStep::kNone; disk.state == DiskState::kMoving && before != disk.move.step;) {
     before = disk.move.step;
     take_step(disk);
   }
   if (disk.state != DiskState::kMoving) return;
-  const bool awaits_answer = !disk.move.token.empty() && disk.move.copy.empty();
-  if (const int64_t timeout = rules_of(disk.move).timeout;
-      timeout != 0 && !awaits_answer && now_ - disk.move.since >= timeout) {
+  if (const int64_t timeout = rules_of(disk.move).timeout; timeout != 0 && now_ - disk.move.since >= timeout) {
     abandon_move(disk, fmt::format("it has waited {} seconds for {}", timeout, awaited_by(disk)), true);
   } else {
     explain_move(disk);
@@ -139,17 +139,21 @@ void DiskPass::take_step(KeptDisk& disk) {
 }
 
 // note_result() stores the new volume, or takes the token away after a refusal.
+void DiskPass::ask_for_copy(const KeptDisk& disk, int64_t retry_seconds) {
+  call({.kind = DiskCall::kCreate,
+        .volume = disk.volume,
+        .snapshot = disk.snapshot.id,
+        .zone = disk.move.zone,
+        .token = disk.move.token},
+       retry_seconds);
+}
+
 void DiskPass::create_copy(KeptDisk& disk) {
   const DiskMove& move = disk.move;
   if (move.copy.empty() && move.token.empty()) {
     abandon_move(disk, "EC2 has created no volume from the snapshot " + disk.snapshot.id, true);
   } else if (move.copy.empty()) {
-    call({.kind = DiskCall::kCreate,
-          .volume = disk.volume,
-          .snapshot = disk.snapshot.id,
-          .zone = move.zone,
-          .token = move.token},
-         kMoveRetrySeconds);
+    ask_for_copy(disk, kMoveRetrySeconds);
   } else if (const EbsVolume* copy = volume_of(move.copy); stays_missing(disk, move.copy)) {
     abandon_move(disk, fmt::format("the new volume {} has vanished, as it does if KMS denies its key", move.copy),
                  false);
@@ -227,9 +231,23 @@ void DiskPass::arrive(KeptDisk& disk, const VolumeInventory& inventory) {
   disk.is_protected = true;  // as each volume that is attached after the launch
 }
 
-// Returns false while only CreateVolume's answer can tell whether there is a new volume.
-bool DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_successor) {
-  if (!disk.move.token.empty() && disk.move.copy.empty()) return false;
+// Only CreateVolume's answer tells whether an abandoned move has left a volume. This entry waits for it.
+void DiskPass::find_stray(KeptDisk& stray) {
+  if (!stray.move.token.empty() && stray.move.copy.empty()) return ask_for_copy(stray, kStrayRetrySeconds);
+  stray.volume = std::exchange(stray.move, {}).copy;
+  const std::string snapshot = std::exchange(stray.snapshot, {}).id;
+  if (stray.volume.empty())
+    return enter(stray, DiskState::kDeleted, fmt::format("EC2 has created no volume from the snapshot {}.", snapshot));
+  enter(stray, DiskState::kRetiring, fmt::format("The disk {} is no longer needed.", stray.volume));
+}
+
+void DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_successor) {
+  if (!disk.move.token.empty() && disk.move.copy.empty()) {
+    KeptDisk& stray = record("", disk.place.name, disk.role);
+    stray.state = DiskState::kRetiring;
+    stray.snapshot = disk.snapshot;
+    stray.move = {DiskStep::kCreate, disk.move.since, "", disk.move.zone, "", disk.move.token};
+  }
   const std::string target = target_of(disk);
   const DiskMove move = std::exchange(disk.move, {});
   const auto given = book_.orders.find(move.successor);
@@ -250,7 +268,6 @@ bool DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_
   note(disk, "failed", text);
   explain(disk, "It waits for another attempt.");
   if (is_in_service(disk.place.name) && !disk.volume.empty()) go_home(disk);
-  return true;
 }
 
 // The attachment is the fence. Only a node that has released a disk, or that EC2 is shutting down, loses it.

@@ -89,7 +89,7 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
   if (is_in_service(request.instance)) return {};
   if (!request.snapshot.empty() && disk->snapshot.id.empty())
     return {true, fmt::format("The snapshot {} no longer exists.", request.snapshot)};
-  if (disk->state == DiskState::kMoving && !abandon_move(*disk, "an operator has given it up", false)) return {};
+  if (disk->state == DiskState::kMoving) abandon_move(*disk, "an operator has given it up", false);
   split_off(*disk, std::exchange(disk->spare, {}), DiskState::kSuperseded);
   split_off(*disk, disk->volume, DiskState::kSuperseded);
   disk->volume.clear();
