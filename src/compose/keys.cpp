@@ -20,7 +20,7 @@ include list short=path
   project_directory path
 models any refused: Nodes have no Docker Model Runner. Run the model as a service.
 services named
-  annotations,attach,develop,platform,pull_policy,pull_refresh_after any harmless
+  annotations,attach,develop,platform any harmless
   blkio_config,cgroup,cgroup_parent,cgroupns_mode,credential_spec any ignored
   cpu_count,cpu_percent,cpu_period,cpu_quota,cpu_rt_period,cpu_rt_runtime,cpu_shares,cpuset any ignored
   device_cgroup_rules,devices,domainname,external_links,gpus,ipc,mac_address any ignored
@@ -43,7 +43,7 @@ services named
       mode mode
     ulimits named
       hard,soft integer
-  container_name,hostname,image,network_mode,restart,stop_signal,user,working_dir text
+  container_name,hostname,image,network_mode,pull_policy,pull_refresh_after,restart,stop_signal,user,working_dir text
   isolation text one_of=default|process|hyperv
   init,read_only,stdin_open,tty flag
   cap_add,cap_drop,dns,dns_opt,dns_search,expose,group_add,links,profiles,security_opt,tmpfs texts

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
+#include "compose/image_settings.h"
 #include "compose/stack.h"
 
 namespace terrace::compose {
@@ -18,7 +19,6 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr size_t kMaxLabelShown = 100;
-constexpr const char* kTimeForOpenRequests = "70s";  // a response may begin after a minute
 
 // Returns the hosts of a service, and writes its label in its plain form. An empty label, as from a variable, is
 // removed.

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
+#include "compose/image_settings.h"
 #include "compose/labels.h"
 #include "compose/stack.h"
 
@@ -20,7 +21,7 @@ namespace {
 using Json = nlohmann::json;
 
 enum class LabelPlace : uint8_t { kService, kVolume, kContainer, kElsewhere };
-enum class LabelValue : uint8_t { kText, kBoolean, kDuration, kSchedule };  // the step that uses a text checks it
+enum class LabelValue : uint8_t { kText, kBoolean, kDuration, kSchedule, kPaths };  // the step that uses a text checks it
 
 struct KnownLabel {
   std::string_view name;
@@ -28,11 +29,12 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 12> kKnownLabels = {{
+constexpr std::array<KnownLabel, 13> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
     {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
     {kColocateLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kDisposableLabel, LabelPlace::kVolume, LabelValue::kBoolean},
+    {kDisposablePathsLabel, LabelPlace::kService, LabelValue::kPaths},
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
     {kHttpsTimeoutLabel, LabelPlace::kService, LabelValue::kDuration},
     {kRedirectLabel, LabelPlace::kService, LabelValue::kText},
@@ -69,6 +71,8 @@ void check_label_value(const std::string& owner, const KnownLabel& label, Json& 
     const Result<Duration, std::string> duration = parse_duration(text);
     if (!duration.ok() || *duration < std::chrono::seconds(1))
       throw invalid("Write a duration of a second or more, such as 90s, 15m or 2h.");
+  } else if (label.value == LabelValue::kPaths) {
+    if (!parse_disposable_paths(text)) throw invalid(R"(Write paths in the container, such as "/app,/cache".)");
   } else if (label.value == LabelValue::kSchedule) {
     const std::string plain = ascii_lower(trim(text));
     value = plain == "false" ? kNoBackups : plain;  // YAML 1.1 reads off as false

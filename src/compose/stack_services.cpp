@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
+#include "compose/image_settings.h"
 #include "compose/merge.h"
 #include "compose/security_option.h"
 #include "compose/stack.h"
@@ -63,6 +64,7 @@ class ServiceTranslator {
     Problems& problems = project_.problems;
     problems.attempt([&] { check_name_in_docker(project_, "service", name_); });
     problems.attempt([&] { check_image(); });
+    problems.attempt([&] { translate_pull_policy(name_, service_); });
     problems.attempt([&] { translate_commands(); });
     problems.attempt([&] { translate_environment(); });
     problems.attempt([&] { translate_health_check(); });

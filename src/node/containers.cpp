@@ -8,6 +8,7 @@
 #include "node/swarm/task_database.h"
 #include "node/worker/output_server.h"
 #include "node/worker/request_log_server.h"
+#include "node/worker/volume_paths_server.h"
 
 namespace terrace::node {
 
@@ -65,7 +66,8 @@ Containers::Containers(const Parts& parts)
                                   return serve_output(docker_, parts_.effects.clock, parts_.root, parts_.etcd,
                                                       parts_.endpoints(), std::move(request));
                                 },
-                                [this] { return probes_.ingress_address(); }, registry_, log_}),
+                                [this](PageRequest request) { return serve_volume_paths(docker_, std::move(request)); },
+[this] { return probes_.ingress_address(); }, registry_, log_}),
       disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
                             data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
                             [this] { follow_disk(); }}) {

@@ -31,6 +31,7 @@ class Exporter {
     std::function<std::string()> status;
     HttpServer::SlowAnswer request_logs;
     HttpServer::SlowAnswer run_output;
+    HttpServer::SlowAnswer volume_paths;
     std::function<Task<Page>()> ingress_address;
     SwarmRegistry& registry;
     Log& log;

@@ -15,6 +15,13 @@ inline bool has_pair(const nlohmann::json& pairs, const std::string& name) {
   });
 }
 
+inline void erase_pair(nlohmann::json& pairs, const std::string& name) {
+  if (pairs.is_object()) pairs.erase(name);
+  if (!pairs.is_array()) return;
+  std::erase_if(pairs.get_ref<nlohmann::json::array_t&>(),
+                [&](const nlohmann::json& each) { return has_pair(nlohmann::json::array({each}), name); });
+}
+
 inline void set_pair(nlohmann::json& pairs, const std::string& name, const std::string& value) {
   if (pairs.is_array()) pairs.push_back(name + "=" + value);
   if (pairs.is_object() || pairs.is_null()) pairs[name] = value;

@@ -143,7 +143,12 @@ Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::strin
   const std::string id = TRY(apps.send_change(app.name, change, [&](const DesiredApp& expected) -> Result<AppChange> {
     TRY(may_deploy(app.name, expected));
     std::optional<ProjectOrigin> project = TRY(plan.choice.record_over(expected));
-    return AppChange{.version = NewVersion{name, true, true, plan.unlists, std::move(project), plan.remarks}};
+    NewVersion next{name, true, true, plan.unlists, std::move(project), plan.remarks};
+    if (!plan.has_old_leader()) {
+      next.pull = plan.pull;
+      next.removed_version = expected.is_removed ? expected.version : "";
+    }
+    return AppChange{.version = std::move(next)};
   }));
   if (plan.awaits_database)
     apps.reporter.note(

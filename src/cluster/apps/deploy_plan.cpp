@@ -7,6 +7,8 @@
 
 #include "app/admission/admission.h"
 #include "app/render/description.h"
+#include "app/versions/digests.h"
+#include "app/volumes/image_volumes.h"
 #include "app/volumes/replicas.h"
 #include "base/json_fields.h"
 #include "cluster/apps/file_secrets.h"
@@ -51,6 +53,17 @@ Result<compose::EarlierMounts> earlier_mounts(const Apps& apps, const DeployPlan
     if (copy.name.starts_with(prefix)) earlier.volumes.insert(copy.name.substr(prefix.size()));
   }
   return earlier;
+}
+
+// Shows the mounts that the swarm leader will take over from the last version. The files stay as they were written.
+Status<> inherit_image_mounts(const Apps& apps, DeployPlan& plan) {
+  if (plan.last() == nullptr) return {};
+  app::AppPackage& package = plan.app.package;
+  const app::ReadVersion last{plan.last()->stored.version, plan.last()->composition};
+  AppFiles files = package.files;
+  package.composition = TRY(checked(app::read_composition(plan.app.name, files, {})));
+  const app::KeptPaths paths = app::inherited_paths(package.composition, app::for_all_services(last), true);
+  return checked(app::set_kept_paths(plan.app.name, apps.variables(plan.app.name), paths, files, package.composition));
 }
 
 // Only a build could tell whether an image changes, and it would push that to the application's repository.
@@ -233,6 +246,7 @@ Status<> refresh_deploy(Apps& apps, DeployPlan& plan) {
   plan.running_name = reported != nullptr && !reported->version.empty() ? reported->version : plan.desired.version;
   if (plan.desired.is_removed) plan.running_name.clear();
   plan.running = TRY(read_deployed(apps, app, plan.running_name));
+  plan.removed = TRY(read_deployed(apps, app, plan.desired.is_removed ? plan.desired.version : ""));
   return {};
 }
 
@@ -246,6 +260,7 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   Result<LocalApp, AppProblem> local = folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)));
   if (!local.ok() && plan.choice.unless_equal) return Failure{*plan.choice.unless_equal};
   plan.app = TRY(checked(std::move(local)));
+  TRY(inherit_image_mounts(apps, plan));
   if (plan.choice.unless_equal && !TRY(changes_nothing(apps, plan))) return Failure{*plan.choice.unless_equal};
   apps.reporter.say(heading_of(plan));
   warn_of_half_restored(apps.reporter, find_app(plan.report, name));
@@ -253,6 +268,7 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
 }
 
 Status<> check_deploy(Apps& apps, DeployPlan& plan) {
+  TRY(inherit_image_mounts(apps, plan));
   return DeployChecks(apps, plan).run();
 }
 

@@ -33,6 +33,16 @@ struct DeployPlan {
   std::set<std::string> remarks;  // as in DesiredApp
   bool awaits_database = false;
   bool unlists = false;
+  std::optional<DeployedVersion> removed;  // the last version of a removed application
+  std::string pull;                        // as in DesiredApp
+  PinnedImages new_digests;                // that the services get
+  PinnedImages held_digests;               // that their tags have, while the services keep theirs
+  std::set<std::string> unknown_digests;   // the services that may get a new one
+
+  // Returns the running or the removed version, or null.
+  const DeployedVersion* last() const { return running ? &*running : removed ? &*removed : nullptr; }
+  // Returns whether the swarm leader has the agent of 0.4.0.
+  bool has_old_leader() const { return !report.time.empty() && !report.features.contains(kDigestsFeature); }
 
   // Reports a warning, unless the project has it already.
   void warn(Reporter& reporter, std::string text);

@@ -10,6 +10,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "cluster/apps/new_digests.h"
 
 namespace terrace::cluster {
 
@@ -92,10 +93,15 @@ std::set<std::string> report_remarks(Reporter& reporter, const app::AppPackage& 
 }
 
 void report_changes(Reporter& reporter, const DeployPlan& plan) {
+  std::vector<std::string> digests;
+  for (const auto& [name, image] : plan.new_digests)
+    digests.push_back(fmt::format("service {}: {}", name, new_digest_text(image)));
+  if (!plan.running && !digests.empty()) reporter.say("Changes since its removal:\n  " + joined(digests, "\n  "));
   if (!plan.running) return;
   const nlohmann::json before = app::describe_version(plan.running->composition);
   const nlohmann::json after = app::describe_version(plan.app.package.composition);
   std::vector<std::string> lines = changed_parts(before, after);
+  lines.insert(lines.end(), digests.begin(), digests.end());
   for (const std::string& key : plan.changed_secrets) lines.push_back(fmt::format("secret {}: a new value", key));
   if (!lines.empty()) {
     reporter.say(fmt::format("Changes since version {}:\n  {}", plan.running_name, joined(lines, "\n  ")));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cluster/apps/deploy_summary.h"
+#include "cluster/apps/new_digests.h"
 
 namespace terrace::cluster {
 
@@ -36,6 +37,7 @@ class DeploySequence {
 
   Result<ProjectDeploy> run(const AppFolder& folder) {
     plan_ = TRY(read_deploy(apps_, folder));
+    plan_.pull = options_.pull;
     plan_.remarks = report_remarks(apps_.reporter, plan_.app.package,
                                    options_.repeats_remarks ? std::set<std::string>() : known_remarks(plan_));
     TRY(choose_builds(apps_, buildx_, options_.building, plan_));
@@ -43,8 +45,9 @@ class DeploySequence {
     apps_.reporter.note(proposal);
     if (const std::optional<MissingListing> missing = TRY(find_missing_listing(apps_, plan_))) TRY(list(*missing));
     TRY(check(apps_));
+    if (!options_.is_dry_run && !plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }));
+    TRY(find_new_digests(apps_, plan_));
     if (options_.is_dry_run) return ProjectDeploy{std::move(plan_)};
-    if (!plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }));
     report_changes(apps_.reporter, plan_);
     std::string next = proposal.empty() ? next_command(apps_, plan_) : "add the label above, and deploy again";
     AppRequest request = TRY(request_deploy(apps_, plan_, options_.commit));

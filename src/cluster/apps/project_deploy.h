@@ -15,6 +15,7 @@ struct DeployOptions {
   using Step = std::function<Status<>()>;
 
   BuildOptions building;
+  std::string pull;  // as in DesiredApp
   bool is_dry_run = false;
   bool repeats_remarks = false;  // also those that the last deploy has printed
   std::string commit;            // as in Origin

@@ -33,7 +33,7 @@ Applications::Applications(const Parts& parts)
                 {parts.files, parts.random, parts.processes, parts.client, parts.store, parts.docker, parts.settings,
                  observed_, volumes_.ledger(), std::bind_front(&VolumeKeeper::place, &volumes_), stacks_.settings(),
                  parts.log, join_path(parts.root, "run/terrace/apps"),
-                 [this](const std::string& app) { return databases_.problem_of(app); }},
+                 [this](const std::string& app) { return databases_.problem_of(app); }, parts.network},
                 desired_, observed_, parts.hurry),
       logins_(parts.client, parts.docker, observed_, stacks_.settings(), parts.settings.cluster, parts.log),
       runs_({parts.clock, parts.store, parts.docker, observed_, volumes_.ledger(), logins_, parts.log, parts.swarm,
@@ -63,6 +63,7 @@ Applications::Applications(const Parts& parts)
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
       output_(
           {parts.clock, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
+      digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(), parts.settings.cluster, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
       warnings_(parts.log) {}
 
@@ -101,6 +102,7 @@ Task<void> Applications::reconcile() {
   }
   co_await run_reading_stage("reading the requests", inbox_.read());
   co_await run_stage("reading the settings of the stacks", stacks_.refresh(reloaded.ok() && *reloaded));
+  digests_.reconcile(inbox_.digest_keys());
   if (has_repository_ && stacks_.is_current())
     co_await run_stage("the applications of the repository", repository_.reconcile());
   // Before Docker, so that no run in the book is newer than the tasks.

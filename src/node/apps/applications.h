@@ -24,6 +24,7 @@
 #include "node/apps/placement/volume_keeper.h"
 #include "node/apps/placement/workers.h"
 #include "node/apps/publisher.h"
+#include "node/apps/registry/digest_responder.h"
 #include "node/apps/registry/login_updater.h"
 #include "node/apps/runs/run_keeper.h"
 #include "node/apps/state/change_watch.h"
@@ -120,6 +121,7 @@ class Applications {
   StatusPublisher publisher_;
   LogResponder logs_;
   OutputRelay output_;
+  DigestResponder digests_;
   ImageExpiry images_;
   WarnOnce warnings_;
   std::map<std::string, Error> unreadable_;  // by stage, in this pass

@@ -57,6 +57,10 @@ VolumeInventory take_inventory(FileSystem& files, Random& random, const std::vec
   return inventory;
 }
 
+bool may_have_data(const std::string& folder) {
+  return may_have<std::filesystem::recursive_directory_iterator>(folder, is_file_with_data);
+}
+
 std::map<std::string, std::set<std::string>> filled_image_volumes(FileSystem& files, const std::vector<Volume>& volumes,
                                                                   const nlohmann::json& containers) {
   std::map<std::string, std::set<std::string>> paths;
@@ -64,7 +68,7 @@ std::map<std::string, std::set<std::string>> filled_image_volumes(FileSystem& fi
     for (const nlohmann::json& mount : list_at(container, "Mounts")) {
       const auto volume = std::ranges::find(volumes, text_at(mount, "Name"), &Volume::name);
       if (volume != volumes.end() && volume->is_anonymous && files.exists(volume->folder) &&
-          may_have<std::filesystem::recursive_directory_iterator>(volume->folder, is_file_with_data))
+          may_have_data(volume->folder))
         paths[text_at(object_at(container, "Labels"), kServiceNameLabel)].insert(text_at(mount, "Destination"));
     }
   }

@@ -249,7 +249,7 @@ class AppsController : public testing::Test {
                      tasks_,
                      {memory_, random_, fake_, client_, store_, docker_, settings_, observed_, volumes_.ledger(),
                       std::bind_front(&VolumeKeeper::place, &volumes_), stacks_, log_, root_,
-                      [](const std::string&) { return std::string(); }},
+                      [](const std::string&) { return std::string(); }, fake_},
                      desired_,
                      observed_,
                      [this] { ++hurries_; }};

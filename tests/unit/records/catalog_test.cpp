@@ -42,7 +42,7 @@ TEST(Catalog, StoredBytesStay) {
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
                     kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage,
-                    kDiskBook, kDiskRequests, kEtcdRecovery);
+                    kDiskBook, kDiskRequests, kEtcdRecovery, kDigestRequest, kDigestResponse);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

@@ -11,6 +11,7 @@
 #include "cli/views/yaml_text.h"
 #include "cluster/apps/deploy_summary.h"
 #include "cluster/apps/maintenance.h"
+#include "cluster/apps/new_digests.h"
 #include "cluster/apps/project_check.h"
 #include "cluster/apps/project_deploy.h"
 #include "modules/git.h"
@@ -157,7 +158,7 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
     return Failure{action_failed("Reading version " + plan.running_name, "it is missing or damaged in the bucket")};
   const nlohmann::json before = plan.running ? app::describe_version(plan.running->composition) : nlohmann::json();
   const nlohmann::json next = app::describe_version(plan.app.package.composition);
-  const bool has_changes = before != next || !plan.changed_secrets.empty() || !plan.builds.empty();
+  const bool has_changes = before != next || !plan.changed_secrets.empty() || !plan.builds.empty() || !plan.new_digests.empty();
   if (json) {
     const nlohmann::json result{
         {"name", plan.app.name},
@@ -168,6 +169,9 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
         {"after", next},
         {"changed_secrets", plan.changed_secrets},
         {"builds", plan.builds},
+        {"new_digests", plan.new_digests},
+        {"held_digests", plan.held_digests},
+        {"unknown_digests", plan.unknown_digests},
         {"warnings", plan.app.package.warnings}};
     context.print(json_text(result) + "\n");
     return {};
@@ -182,12 +186,14 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
   for (const std::string& key : plan.changed_secrets)
     context.print(fmt::format("The secret {} would {}.\n", key,
                               plan.stored_secrets.contains(key) ? "get a new value" : "be stored"));
+  for (const auto& [service, image] : plan.new_digests)
+    context.print(fmt::format("{} would get another image: {}.\n", service, cluster::new_digest_text(image)));
   for (const std::string& service : plan.builds)
     context.print(fmt::format("{} would be built. Only the build tells whether its image changes.\n", service));
   context.print(has_changes
                     ? "Dry run: nothing was changed.\n"
                     : fmt::format("No changes: version {} of {} is the same.\n", plan.running_name, plan.app.name));
-  if (plan.running && !plan.running->stored.version.images.value_or(PinnedImages()).empty())
+  if (plan.has_old_leader() && plan.running && !plan.running->stored.version.images.value_or(PinnedImages()).empty())
     context.print("A deploy also looks up the tags of the images again.\n");
   return {};
 }
@@ -253,6 +259,9 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   AppsCommand command(context, flags);
   folder_flags.add_to(flags);
   flags.boolean("build", &options.building.builds_all, "Also build the services whose image can be pulled.");
+  flags.text("pull", &options.pull, "POLICY",
+             "Override each service's pull_policy. With always, every service gets the digest that its tag has now, also a "
+             "database. With missing or never, each keeps its digest until its image changes.");
   flags.list("platform", &platforms, "PLATFORMS",
              "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
   consent.add_auto_approve(flags,
@@ -267,6 +276,8 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
     folder_flags.options.chdir = context.chdir;
     folder_flags.options.arguments = arguments;
     const cluster::AppFolder folder = TRY(cluster::checked(folder_flags.open(directory, processes, command.rest)));
+    if (!options.pull.empty() && !has_word("always missing never", options.pull))
+      return cluster::refuse(fmt::format("Invalid -pull \"{}\"", options.pull), "Write always, missing or never.");
     options.building.platforms = TRY(parse_platforms(platforms));
     options.repeats_remarks = command.json || options.is_dry_run;
     if (!options.is_dry_run) options.commit = commit_of(context, FolderFlags::path_in(command.rest));

@@ -7,7 +7,7 @@
 #include "app/admission/image_fit.h"
 #include "app/compat/compose.h"
 #include "app/parameters.h"
-#include "app/registry/ecr_login.h"
+#include "app/versions/digests.h"
 #include "app/versions/migrations.h"
 #include "app/volumes/replicas.h"
 #include "base/age.h"
@@ -65,18 +65,13 @@ Task<Result<AppDeployment::Loaded, DeploymentError>> AppDeployment::load(std::st
   if (!loaded.ok()) co_return loaded;
   // The digests are part of the stored version, too.
   const Composition pinned = with_images(loaded->composition, loaded->stored.version.images.value_or(PinnedImages()));
-  const ListedApp* listed = loaded->listed ? &*loaded->listed : nullptr;
   const Status<AppProblem> checked = admit(app, pinned, {.applications = &parts_.stacks.applications});
   if (!checked.ok()) co_return Failure{permanent(checked.error())};
-  std::set<std::string> registries = registries_of(loaded->composition);
-  Result<Logins> logins = co_await read_logins(parts_.client, parts_.settings.cluster, std::move(registries));
+  std::set<std::string> images;
+  for (const auto& [name, service] : read_services(pinned)) images.insert(service.image);
+  Result<Logins> logins = co_await read_image_logins(parts_.client, parts_.settings.cluster, loaded->listed, images);
   if (!logins.ok()) co_return Failure{retryable(logins.error().message)};
   loaded->logins = std::move(*logins);
-  const auto is_own = [&](const auto& each) { return listed->is_in_cluster_registry(each.second.image); };
-  if (listed == nullptr || std::ranges::none_of(read_services(pinned), is_own)) co_return loaded;
-  Result<Login> token = co_await read_ecr_login(parts_.client);
-  if (!token.ok()) co_return Failure{retryable(token.error().message)};
-  loaded->logins[registry_of(listed->repository)] = std::move(*token);
   co_return loaded;
 }
 
@@ -111,6 +106,23 @@ Task<Result<std::map<std::string, ReadVersion>, DeploymentError>> AppDeployment:
     if (each.ok()) versions[name] = {std::move(each->stored.version), std::move(each->composition)};
   }
   co_return versions;
+}
+
+std::map<std::string, const ReadVersion*> AppDeployment::VersionsOfServices::by_service() const {
+  std::map<std::string, const ReadVersion*> all;
+  for (const auto& [service, name] : names) {
+    if (versions.contains(name)) all[service] = &versions.at(name);
+  }
+  return all;
+}
+
+Task<Result<AppDeployment::VersionsOfServices, DeploymentError>> AppDeployment::read_versions_of(
+    std::string app, std::map<std::string, std::string> names) {
+  std::set<std::string> distinct;
+  for (const auto& [service, name] : names) distinct.insert(name);
+  Result<std::map<std::string, ReadVersion>, DeploymentError> versions = co_await read_versions(app, distinct);
+  if (!versions.ok()) co_return Failure{versions.error()};
+  co_return VersionsOfServices{std::move(names), std::move(*versions)};
 }
 
 Task<Status<DeploymentError>> AppDeployment::check_rollout(std::string app, const Loaded& loaded,
@@ -165,14 +177,20 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
     for (const std::string& service : record->services) names[service] = record->target.version;
   }
   for (const ServiceView& each : parts_.observed.services(app)) names[each.name] = each.version;
-  std::set<std::string> distinct;
-  for (const auto& [service, name] : names) distinct.insert(name);
-  const Result<std::map<std::string, ReadVersion>, DeploymentError> earlier = co_await read_versions(app, distinct);
-  if (!earlier.ok()) co_return Failure{earlier.error()};
-  std::map<std::string, const ReadVersion*> running;
-  for (const auto& [service, name] : names) {
-    if (earlier->contains(name)) running[service] = &earlier->at(name);
-  }
+  const Result<VersionsOfServices, DeploymentError> current = co_await read_versions_of(app, names);
+  if (!current.ok()) co_return Failure{current.error()};
+  const std::map<std::string, const ReadVersion*> running = current->by_service();
+  std::set<std::string> removed_names;
+  if (!desired.removed_version.empty()) removed_names.insert(desired.removed_version);
+  const Result<std::map<std::string, ReadVersion>, DeploymentError> removed = co_await read_versions(app, removed_names);
+  if (!removed.ok()) co_return Failure{removed.error()};
+  std::map<std::string, const ReadVersion*> earlier = running;
+  for (const auto& [name, each] : *removed) earlier.merge(for_all_services(each));
+  const Status<AppProblem> kept =
+      set_kept_paths(app, platform_variables(parts_.settings, parts_.stacks.find(app)),
+                     inherited_paths(loaded->composition, earlier, true), version.files, loaded->composition);
+  if (!kept.ok()) co_return Failure{permanent(kept.error())};
+  keep_digests(app, version, loaded->composition, earlier, desired.pull, whole_seconds(parts_.client.loop().clock().wall()));
   keep_running_digests(version, loaded->composition, running);
   choose_defaults(version, loaded->composition, running);
   version.first_starts = first_starts_of(app, version, loaded->composition, running);
@@ -274,6 +292,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }
   CO_TRY(co_await check_rollout(app, *loaded, record));
+  const AppVersion as_stored = version;
+  if (!record.waits) CO_TRY(co_await add_image_mounts(app, *loaded, desired, record));
   apply_defaults(app, version, loaded->composition);
   CO_TRY(co_await add_listing(app, *loaded, record));
   avoid_unfit_nodes(loaded->composition, *version.architectures, parts_.observed.docker().nodes);
@@ -298,6 +318,11 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   if (!placed.ok())
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
+  // Not before the last refusal: the rollback may have this very version, and must find it as it was.
+  if (version.files != as_stored.files || version.image_volumes != as_stored.image_volumes) {
+    const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
+    if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
+  }
   Result<Rendering, AppProblem> rendering = render_next_part(app, *loaded, desired, secrets, is_stopped, record);
   if (!rendering.ok()) co_return Failure{permanent(rendering.error())};
   CO_TRY(co_await submit(app, *loaded, std::move(*rendering)));

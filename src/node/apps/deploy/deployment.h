@@ -12,6 +12,7 @@
 #include "app/stack_settings.h"
 #include "app/versions/defaults.h"
 #include "app/versions/versions.h"
+#include "app/volumes/image_volumes.h"
 #include "aws/client.h"
 #include "base/file_system.h"
 #include "node/apps/deploy/shared_folders.h"
@@ -40,6 +41,7 @@ class AppDeployment {
     Log& log;
     std::string folder;  // on tmpfs, root only: holds the files while Docker reads them
     std::function<std::string(const std::string& app)> database_problem;  // returns sentences, or nothing
+    Network& network;
   };
   explicit AppDeployment(Parts parts)
       : parts_(std::move(parts)), shared_(parts_.client, parts_.files, parts_.processes, parts_.settings) {}
@@ -73,6 +75,22 @@ class AppDeployment {
   // Returns the versions that the application's services have, by name. One that can't be read is left out.
   Task<Result<std::map<std::string, ReadVersion>, DeploymentError>> read_versions(std::string app,
                                                                                   std::set<std::string> names);
+  struct VersionsOfServices {
+    std::map<std::string, std::string> names;     // by service
+    std::map<std::string, ReadVersion> versions;  // by name
+    std::map<std::string, const ReadVersion*> by_service() const;
+  };
+  Task<Result<VersionsOfServices, DeploymentError>> read_versions_of(std::string app,
+                                                                     std::map<std::string, std::string> names);
+  // Changes `loaded`, but does not store it. Only a deploy of files can be refused.
+  Task<Status<DeploymentError>> add_image_mounts(std::string app, Loaded& loaded, DesiredApp desired, AppRecord& record);
+  Task<Status<DeploymentError>> add_paths_of_deploy(std::string app, Loaded& loaded, DesiredApp desired,
+                                                    AppRecord& record, KeptPaths& paths);
+  Task<void> add_paths_of_scale(std::string app, AppServices services, Scales scales, KeptPaths& paths);
+  // Return the VOLUMEs of a service's containers, and by image those of the services with one replica.
+  Task<Result<VolumePaths>> paths_of_tasks(std::string app, std::string name);
+  Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> paths_of_images(std::string app, const Loaded& loaded,
+                                                                                    AppRecord& record);
   // Succeeds once the nodes have the images of the services that stop first.
   Task<Status<DeploymentError>> pull_first(std::string app, const Loaded& loaded, AppRecord& record);
   // Notes the rendering in the record. The first part also plans the record's migrations and waits.

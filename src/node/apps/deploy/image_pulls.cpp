@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -53,6 +54,12 @@ std::set<std::string> nodes_with_other_image(const Service& service, const std::
     if (task.service_id == service.id && task.is_running() && task.spec.image != spelled) ids.insert(task.node_id);
   }
   return ids;
+}
+
+Labels pull_labels(const std::string& app, const AppRecord& record, const AppVersion& version, const std::string& name) {
+  Labels labels = {{kPullLabel, rollout_name(app, record)}, {kPullForLabel, name}};
+  if (version.registry_errors.contains(name)) labels[kRegistryErrorLabel] = version.registry_errors.at(name);
+  return labels;
 }
 
 // The name has no underscore, so it is no application's.
@@ -120,9 +127,7 @@ std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, 
     if (service.app != app || !services.contains(service.name)) continue;
     const AppService& next = services.at(service.name);
     if (!stops_before_new_tasks(service.name, next, record.target.scales)) continue;
-    Labels labels = {{kPullLabel, rollout_name(app, record)}, {kPullForLabel, service.name}};
-    if (version.registry_errors.contains(service.name))
-      labels[kRegistryErrorLabel] = version.registry_errors.at(service.name);
+    const Labels labels = pull_labels(app, record, version, service.name);
     const std::set<std::string> ids = nodes_with_other_image(service, next.image, docker);
     for (const SwarmNode& node : docker.nodes) {
       if (ids.contains(node.id) && node.is_schedulable() && satisfies(node, next.constraints) &&
@@ -131,6 +136,20 @@ std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, 
     }
   }
   return specs;
+}
+
+std::optional<Json> inspecting_pull(const std::string& app, const AppRecord& record, const AppVersion& version,
+                                    const std::string& name, const AppService& service, const DockerView& docker) {
+  const auto running = std::ranges::find(docker.services, app + "_" + name, &Service::full_name);
+  const auto rank = [&](const SwarmNode& node) {
+    const bool has_task = running != docker.services.end() && std::ranges::any_of(docker.tasks, [&](const SwarmTask& task) {
+      return task.service_id == running->id && task.node_id == node.id && task.is_running();
+    });
+    return std::tuple(node.is_schedulable(), satisfies(node, service.constraints), has_task, node.id);
+  };
+  const auto best = std::ranges::max_element(docker.nodes, {}, rank);
+  if (best == docker.nodes.end() || !best->is_schedulable()) return std::nullopt;
+  return pull_spec(pull_labels(app, record, version, name), service.image, *best);
 }
 
 PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker) {
@@ -146,7 +165,7 @@ PullProgress pull_progress(const std::string& app, const AppRecord& record, cons
   return progress;
 }
 
-Task<Status<DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
+Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
                                           std::vector<Json> specs, Logins logins, std::vector<SwarmNode> nodes) {
   constexpr int kBadRequest = 400;
   const std::string rollout = rollout_name(app, record);
@@ -171,7 +190,7 @@ Task<Status<DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std:
     co_await loop.sleep(kPullPollInterval);
   }
   if (!progress.failure.empty()) co_return Failure{before_any_change(progress.failure)};
-  if (progress.waiting.empty()) co_return Status<DeploymentError>();
+  if (progress.waiting.empty()) co_return std::move(*docker);
   const Status<> removed = co_await remove_pulls(engine, progress.lost);  // the next attempt creates them again
   co_return Failure{retryable(removed.ok() ? progress.waiting : removed.error().message)};
 }

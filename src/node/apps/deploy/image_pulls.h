@@ -24,6 +24,12 @@ bool may_pull_first(const DesiredApp& desired, const AppRecord& record, const Ap
 std::vector<nlohmann::json> needed_pulls(const std::string& app, const AppRecord& record, const AppVersion& version,
                                          const Composition& composition, const DockerView& docker);
 
+// Returns the spec of a pull whose container shows the VOLUMEs of a service's image, or nullopt if no node is ready. It
+// is on a node that is likely to need the image anyway.
+std::optional<nlohmann::json> inspecting_pull(const std::string& app, const AppRecord& record, const AppVersion& version,
+                                              const std::string& name, const AppService& service,
+                                              const DockerView& docker);
+
 // A pull does not count while its node takes no tasks.
 struct PullProgress {
   std::string waiting = {};            // for which pull; empty if all have ended
@@ -35,7 +41,8 @@ struct PullProgress {
 PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker);
 
 // Creates the pulls that Docker lacks, and waits a moment for them. The error is retryable while one goes on.
-Task<Status<DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
+// Returns their services and tasks.
+Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
                                           std::vector<nlohmann::json> specs, Logins logins,
                                           std::vector<SwarmNode> nodes);
 

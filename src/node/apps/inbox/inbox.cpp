@@ -46,6 +46,8 @@ Task<Status<>> Inbox::read_runs(Contents& contents) {
       if (!read.ok()) co_return Failure{read.error()};
       if (const std::optional<CancelRequest>& request = *read)
         contents.cancels[{names->front(), names->back()}] = canceller_of(*request);
+    } else if (kDigestRequest.names_in(key) || kDigestResponse.names_in(key)) {
+      contents.digest_keys.insert(key);
     } else if (!kOutputRequest.names_in(key) && !kOutputPage.names_in(key)) {
       warnings_.warn(key, "it has an invalid key");
     }

@@ -31,6 +31,8 @@ class Inbox {
   // Until then, the runs and the jobs would forget which requests they have accepted.
   bool was_read() const { return was_read_; }
 
+  // Returns the keys of the requests for digests, and of their responses.
+  const std::set<std::string>& digest_keys() const { return contents_.digest_keys; }
   RunRequests for_runs() const;
   JobRequests for_jobs() const;
   // A deploy also waits while the earlier requests are unknown.
@@ -48,6 +50,7 @@ class Inbox {
     DataRequests jobs;
     std::map<RequestName, std::string> cancels;      // who has sent each
     std::map<std::string, std::string> job_cancels;  // the same, by ID
+    std::set<std::string> digest_keys;
   };
 
   template <typename T>

@@ -12,10 +12,20 @@
 #include "docker/docker_view.h"
 #include "node/swarm/docker_engine.h"
 #include "records/apps.h"
+#include "records/settings.h"
 
 namespace terrace::node {
 
-std::set<std::string> registries_of(const Composition& composition);
+// Returns the logins for the images' registries. That of the cluster's own is only for a `listed` application.
+Task<Result<Logins>> read_image_logins(aws::Client& client, std::string cluster, std::optional<ListedApp> listed,
+                                       std::set<std::string> images);
+
+struct ServedImage {
+  std::string digest;
+  std::set<std::string> architectures;
+};
+// Has Docker ask the image's registry.
+Task<Result<ServedImage>> look_up_image(DockerEngine& docker, std::string image, Logins logins);
 
 // Has Docker ask each image's registry, and returns the version with its `architectures`, and with its `images` unless
 // it has them. An image that its registry does not serve is left out: nodes may have it.

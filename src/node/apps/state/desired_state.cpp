@@ -126,6 +126,8 @@ Task<Status<>> DesiredState::set_version(std::string app, std::string request, s
   changes.accepted.version = std::move(version);
   changes.accepted.looks_up = false;
   changes.accepted.secrets.clear();
+  changes.accepted.pull.clear();
+  changes.accepted.removed_version.clear();
   const Status<> written = co_await write(app, std::move(changes));
   // After a conflict, the next pass finds the new request.
   co_return written.ok() || written.error().code != Error::kConflict ? written : Status<>();

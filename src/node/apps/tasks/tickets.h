@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -15,6 +16,15 @@ inline constexpr const char* kRequestLogsPath = "/requests";
 inline constexpr const char* kLogTickets = "terrace/log-requests/";  // in etcd, followed by the name; a LogRequest
 inline constexpr const char* kOutputPath = "/output";
 inline constexpr const char* kOutputTickets = "terrace/output-requests/";  // in etcd, followed by the name
+
+inline constexpr const char* kVolumePathsPath = "/volume-paths";  // ?container=ID; it needs no ticket
+
+struct ContainerVolumes {
+  std::map<std::string, bool> paths;  // as in VolumePaths
+};
+inline void describe(Fields& fields, ContainerVolumes& volumes) {
+  fields.required("paths", volumes.paths);
+}
 
 struct OutputTicket {
   std::string container;

@@ -6,6 +6,8 @@
 #include <fmt/ranges.h>
 
 #include "app/volumes/copies.h"
+#include "app/volumes/image_volumes.h"
+#include "compose/image_settings.h"
 #include "compose/labels.h"
 #include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/rollout.h"
@@ -13,6 +15,23 @@
 namespace terrace::node {
 
 namespace {
+
+void explain_image_volumes(ServiceView& service, const VolumeView& view, const std::string& app) {
+  const auto own = std::ranges::find(view.docker.services, app + "_" + service.name, &Service::full_name);
+  if (own == view.docker.services.end()) return;
+  std::set<std::string> paths = image_volumes_of(view.reports, own->full_name);
+  std::erase_if(paths, [&](const std::string& path) { return is_disposable_path(own->labels, path); });
+  if (paths.empty()) return;
+  const bool is_single = !own->is_global() && wanted_replicas(*own) <= 1;
+  service.warnings[warning_code::kImageVolume] = fmt::format(
+      "{} has files in {}, a VOLUME of its image. They are in no backup, and its next task starts without them. "
+      "Copy them out with \"terrace apps exec\"{}. If the files don't matter, give the service the label {}: \"{}\" "
+      "under deploy.",
+      service.name, fmt::join(paths, ", "),
+      is_single ? ". The next deploy stops for them, and says how to get them into a volume"
+                : ", and then mount a volume at exactly that path",
+      compose::kDisposablePathsLabel, fmt::join(paths, ","));
+}
 
 void explain_obstacle(ServiceView& service, const VolumeLedger& ledger, const std::string& app,
                       const Obstacle& obstacle) {
@@ -90,13 +109,7 @@ void explain_volumes(AppReport& app, const VolumeView& view, const VolumeLedger&
   }
   const std::map<std::string, std::string> filling = filling_services(ledger, view.docker, app.name);
   for (ServiceView& service : app.services) {
-    if (const std::set<std::string> paths = image_volumes_of(view.reports, app.name + "_" + service.name);
-        !paths.empty())
-      service.warnings[warning_code::kImageVolume] = fmt::format(
-          "{} has files in {}, a VOLUME of its image. They are in no backup, and its next task starts without them. "
-          "Copy them out with \"terrace apps exec\", and then mount a volume at exactly that path. If the files don't "
-          "matter, give it the label {}: \"true\".",
-          service.name, fmt::join(paths, ", "), compose::kDisposableLabel);
+    explain_image_volumes(service, view, app.name);
     if (filling.contains(service.name) && service.why.empty())
       service.why =
           fmt::format("its first start on {} goes on until its health check passes", filling.at(service.name));
