@@ -120,7 +120,7 @@ class Order(AppsCase):
           proxy: {image: "proxy:%d", depends_on: [web], deploy: {update_config: {order: start-first}}}
         """
         self.engine.digests.update({"db:1": "good", "web:1": "good", "web:2": "good", "proxy:1": "good"})
-        self.engine.digests["proxy:2"] = "bad"
+        self.engine.digests["proxy:2"] = "broken"
         self.apps("deploy", self.app("shop", compose % (1, 1)))
         database, submit, steps = self.tasks("shop_db"), self.engine.deploy, []
 
@@ -131,7 +131,7 @@ class Order(AppsCase):
         self.engine.deploy = record
         del self.engine.digests["db:1"]
         self.fails(1, "deploy", self.app("shop", compose % (2, 2)))
-        forward, back = [["db:1@good", "web:2@good"], ["proxy:2@bad"]], [["db:1@good", "web:1@good"], ["proxy:1@good"]]
+        forward, back = [["db:1@good", "web:2@good"], ["proxy:2@broken"]], [["db:1@good", "web:1@good"], ["proxy:1@good"]]
         self.assertEqual(steps, forward + back)
         self.assertEqual(self.tasks("shop_db"), database)
 

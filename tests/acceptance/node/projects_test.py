@@ -220,7 +220,6 @@ class Projects(unittest.TestCase):
         def deploy(code=0, **images):
             needs = {"web": "api", "api": "db"}
             services = {name: {"image": image} for name, image in images.items()}
-            services["db"]["deploy"] = {"update_config": {"order": "start-first"}}  # so its image is not pulled first
             for name, other in needs.items():
                 services[name]["depends_on"] = {other: {"condition": "service_healthy"}}
             self.engine.submitted.clear()
@@ -229,7 +228,7 @@ class Projects(unittest.TestCase):
 
         self.assertEqual(deploy(db="a:1", api="a:1", web="a:1"), [["db"], ["api"], ["web"]])
         self.assertEqual(deploy(db="a:1", api="a:1", web="a:2"), [["api", "db", "web"]])
-        self.assertEqual(deploy(1, db="bad", api="a:3", web="a:3"), [["db"], ["api", "db", "web"]])
+        self.assertEqual(deploy(1, db="broken", api="a:3", web="a:3"), [["db"], ["api", "db", "web"]])
         self.assertEqual(self.engine.stacks["ordered"]["services"]["web"]["image"], "a:2")
 
     def test_old_images_go_unless_a_version_or_a_backup_names_them_or_cannot_be_read(self):

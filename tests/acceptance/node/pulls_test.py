@@ -10,7 +10,7 @@ import apps_engine
 import apps_test
 from polling import until
 
-STARTS_FIRST = {"deploy": {"update_config": {"order": "start-first"}}}
+STARTS_FIRST = {"deploy": {"replicas": 2, "update_config": {"order": "start-first"}}}
 
 
 class Pulls(apps_test.AppsCase):
@@ -52,24 +52,27 @@ class Pulls(apps_test.AppsCase):
         self.assertEqual(self.running(), before)
         return before
 
-    def test_only_new_images_of_tasks_that_stop_first_are_pulled_and_a_missing_one_stops_nothing(self) -> None:
+    def test_only_new_images_of_single_or_stop_first_tasks_are_pulled_and_a_missing_one_stops_nothing(self) -> None:
         def services(tag: int) -> dict[str, Any]:
             return {
                 "db": {"image": f"db:{tag}", "ports": ["8080:80"], "environment": {"KEY": "1"}},
                 "twin": {"image": f"db:{tag}"},
                 "same": {"image": "same:1", "command": [str(tag)]},
                 "web": {"image": f"web:{tag}"} | STARTS_FIRST,
+                "pair": {"image": f"pair:{tag}", "deploy": {"replicas": 2}},
                 "off": {"image": f"off:{tag}", "deploy": {"replicas": 0}},
                 "ending": {"image": f"ending:{tag}", "deploy": {"replicas": int(tag == 1)}},
                 f"new{tag}": {"image": f"new:{tag}"},
             }
 
         self.apps("login", "docker.io", "ada", input="password")
-        self.engine.digests["db:2"] = "good"
+        self.engine.digests.update({"db:2": "good", "same:1": "good"})
         self.deploy("shop", **services(1))
+        self.assertEqual(self.pulled(), ["db:1", "ending:1", "new:1", "same:1@good"], "for their VOLUMEs")
+        self.pulls.clear()
         self.deploy("shop", **services(2))
-        self.assertEqual(self.pulled(), ["db:2@good"])
-        (pull,) = self.pulls
+        self.assertEqual(self.pulled(), ["db:2@good", "new:2", "pair:2"])
+        pull = self.pulls[0]
         self.assertEqual(self.engine.logins[pull["Name"]]["password"], "password")
         self.assertEqual(set(pull["TaskTemplate"]), {"ContainerSpec", "Placement", "RestartPolicy"})
         self.assertEqual(set(pull["TaskTemplate"]["ContainerSpec"]), {"Image", "Command", "Init", "CapabilityDrop"})
