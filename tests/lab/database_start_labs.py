@@ -58,7 +58,7 @@ class DatabaseStarts(DataCase):
         self.deploy_app("shop", db=database("team/box:3", 3), web=web("sleep 9999"))
 
     def test_a_first_start_that_was_cut_off_fails_each_deploy(self) -> None:
-        self.begin_with_image("-workers=1")
+        self.begin_with_image("-workers=1", "-backups")  # for the image that deletes a volume
         # Its check passes once while it loads, as on PostgreSQL's temporary server.
         db = database("box:1", 1, load=60, check="test -e /ready || mkdir /once")
         db = with_deploy(db, update_config={"monitor": "15s"})

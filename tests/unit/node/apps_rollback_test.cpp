@@ -99,6 +99,11 @@ TEST_F(Rollback, ItWaitsForADatabaseThatIsStarting) {
   EXPECT_EQ(step_at(120), AppMove::kNothing);
   EXPECT_EQ(step_at(121), AppMove::kMix);
   EXPECT_THAT(choice(upgraded_).kept, ElementsAre(Key("db"))) << "it may be converting its files";
+  db().why = "no suitable node";
+  EXPECT_THAT(choice(upgraded_).kept, IsEmpty());
+  db().why = "its node has restarted";
+  db().tried = seconds(0);
+  EXPECT_THAT(choice(upgraded_).kept, ElementsAre(Key("db")));
   fail(db());
   EXPECT_EQ(step_at(2), AppMove::kMix);
   EXPECT_THAT(choice(upgraded_).kept, IsEmpty());

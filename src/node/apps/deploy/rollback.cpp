@@ -12,9 +12,11 @@ namespace terrace::node {
 
 namespace {
 
-// A service that is still starting, without any error, may be converting its files right now.
+// A service that is still starting, and has not crashed, may be converting its files right now. The error of one whose
+// container has begun may be its node's, such as a reboot.
 bool may_be_kept(const AppRecord& record, const ServiceView& service) {
-  const bool starts_well = service.phase == ServicePhase::kStarting && service.why.empty();
+  const bool is_blameless = service.why.empty() || (service.tried && !service.has_crashed && !service.crash_loop);
+  const bool starts_well = service.phase == ServicePhase::kStarting && is_blameless;
   return compose::is_official_image(service.image) && service.name != record.failed_service && service.desired > 0 &&
          (service.phase == ServicePhase::kRunning || starts_well);
 }
