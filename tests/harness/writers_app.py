@@ -58,8 +58,7 @@ CHECKS = {
 }
 
 
-def save_image(path: pathlib.Path, *more: str) -> pathlib.Path:
-    """Writes the image writers:1, with this machine's programs, and with `more` of them."""
+def layers(*more: str) -> list[bytes]:
     programs = [str(shutil.which("sqlite3")), *(f"{POSTGRES}/bin/{each}" for each in ("postgres", "initdb", "psql"))]
     programs += [f"{POSTGRES}/lib/{each}.so" for each in ("plpgsql", "dict_snowball", "amcheck")] + list(more)
     libraries = {each for each in subprocess.check_output(["ldd", *programs], text=True).split() if each[0] == "/"}
@@ -77,7 +76,17 @@ def save_image(path: pathlib.Path, *more: str) -> pathlib.Path:
             layer.addfile(folder)
     files = SCRIPTS | {"etc/passwd": f"postgres:x:{POSTGRES_USER}:0::/tmp:/bin/sh\n"}
     scripts = swarm.tar_of({name: text.encode() for name, text in files.items()})
-    return swarm.save_layers(path, "writers:1", [content.getvalue(), scripts], {"User": str(POSTGRES_USER)})
+    return [content.getvalue(), scripts]
+
+
+def save_image(path: pathlib.Path, *more: str) -> pathlib.Path:
+    """Writes the image writers:1, with this machine's programs, and with `more` of them."""
+    return swarm.save_layers(path, "writers:1", layers(*more), {"User": str(POSTGRES_USER)})
+
+
+def save_postgres_image(path: pathlib.Path) -> pathlib.Path:
+    """Writes the same as postgres:15. Like the official image, it has a VOLUME for its data."""
+    return swarm.save_layers(path, "postgres:15", layers(), {"User": str(POSTGRES_USER), "Volumes": {"/data": {}}})
 
 
 class Writers:

@@ -68,9 +68,28 @@ class BackupCase(DataCase):
 
 
 class ComingBack(BackupCase):
+    def deploy_postgres_without_a_mount(self, version: str) -> None:
+        compose = self.writers.compose()
+        postgres = compose["services"]["postgres"]
+        del postgres["volumes"], compose["volumes"]["postgres"]
+        postgres |= {"image": "postgres:15", "environment": {"VERSION": version}}
+        self.terrace("apps", "deploy", self.write_app("shop", compose))
+
+    def a_deploy_and_a_reboot_lose_no_write(self) -> None:
+        written, before = self.writers.until_written(), self.containers("shop_postgres")
+        self.deploy_postgres_without_a_mount("2")
+        self.assertNotEqual(self.containers("shop_postgres"), before)
+        written = self.assert_has(written)
+        self.swarm.run("reboot", "worker-1")
+        until("the worker has rebooted", lambda: self.swarm.nodes("worker")["worker-1"]["boots"] == 2, 240)
+        self.swarm.until_joined(1)
+        self.assert_has(written)
+
     def test_a_backup_is_restored_and_a_roll_loses_no_write(self) -> None:
-        self.begin_with_writers("-workers=1")
-        self.deploy_writers()
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
+        self.begin_with_writers("-workers=1", f"-preload={writers_app.save_postgres_image(folder / 'postgres.tar')}")
+        self.deploy_postgres_without_a_mount("1")
+        self.a_deploy_and_a_reboot_lose_no_write()
         until("status misses a backup", lambda: "backup_none" in self.problems(), 60)
         # The lab has no ghcr.io, so this node's backup, restore and move need the name on Docker Hub.
         (worker,) = self.containers(f"shop_{next(iter(DATABASES))}")

@@ -1,14 +1,16 @@
-"""Compares how generated projects run in a lab with how they run under `docker compose up`. It needs root.
+"""Compares the lives of generated projects in a lab and under `docker compose up`. It needs root.
 
 usage: agree up [-seed FIRST] [COUNT]
 
-Generates COUNT projects, 60 by default. Compose runs them on the Docker Engine of the lab's worker, next to the
-cluster's tasks. Each goes through its first start, an edit, and a restart of the node. Up to 15 share a lab. The labs
-take turns to restart Docker, to reboot the node, and to cut its power.
+Generates COUNT lives, 40 by default. Compose runs them on the Docker Engine of one of the lab's two workers, next to
+the cluster's tasks. After its first start, a life has six steps: edits, a moved tag, a bad version, more or fewer
+replicas, a restart of Docker and a reboot. After each, a client writes and reads through every replica. Up to 40 lives
+share a lab.
 
-  -seed FIRST  the seed of the first project; the default is 1
+  -seed FIRST  the seed of the first life; the default is 1
 
-Prints each difference. The exit code is 1 if `terrace apps check` has not warned of one."""
+Prints each difference. The exit code is 1 for a difference in data, and for another one unless `terrace apps check`
+has warned of it."""
 
 from __future__ import annotations
 
@@ -16,138 +18,181 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
+import dataclasses
 import json
 import os
 import pathlib
-import signal
 import subprocess
-import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
-import lab  # type: ignore[import-not-found]
-import swarm  # type: ignore[import-not-found]
-from compose import readers, run_generator
+from compose import readers, run_judge, run_life
+from compose.run_client import Client, wait_for
 from compose.run_generator import SHIPPED, Project
-from compose.run_judge import EDIT, RESTART, Step, differences
+from compose.run_lab import COMPOSE_NODE, MANAGER, Stage
+from compose.run_life import RESTARTS, Kind, Life, Step
 
-PROJECTS_OF_A_LAB = 15
-RESTARTS = ("docker", "reboot", "kill")
-WORKER = "worker-1"
+LIVES_OF_A_LAB = 40
 SETTLING_SECONDS = 180
 QUIET_SECONDS = 15  # in which a service that was wrongly restarted shows itself
+AGREE, WARNED, DIFFER, DIFFER_IN_DATA = "agree", "are warned of", "differ, but not in data", "differ in data"
+Done = subprocess.CompletedProcess[str]
 
 
 class Side:
     """One project under Compose, or in the cluster."""
 
-    def __init__(self, cluster: swarm.Swarm, logs: str, project: Project, compose: pathlib.Path | None) -> None:
-        self.cluster, self.project, self.compose = cluster, project, compose
-        self.name = f"{project.name}-compose" if compose else project.name
-        self.folder = pathlib.Path(cluster.folder.name, self.name)
-        self.log = pathlib.Path(logs, self.name, "events")
-        self.log.parent.mkdir(parents=True)
-        self.log.touch()
+    def __init__(self, stage: Stage, name: str, project: Project) -> None:
+        self.stage, self.name = stage, name
+        self.folder = stage.folder / name
+        self.client = Client(stage.logs / name)
+        self.node_folder = stage.make_node_folder(name, project)
         (self.folder / "shipped").mkdir(parents=True)
         (self.folder / "shipped/file").write_text("shipped\n")
-        self.error = ""
-        self.steps: list[Step] = []
 
-    def run(self, *words: str) -> subprocess.CompletedProcess[str]:
-        command = [lab.TERRACE, "lab", "exec", f"-dir={self.cluster.directory}", *words]
-        return subprocess.run(command, env=lab.environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    def write(self, project: Project, **more: object) -> None:
+        document = project.compose(str(self.client.log), self.node_folder) | more
+        (self.folder / "compose.yaml").write_text(json.dumps(document, indent=1))
 
-    def start(self, is_edited: bool) -> None:
-        file = self.folder / "compose.yaml"
-        file.write_text(json.dumps(self.project.compose(str(self.log.parent), is_edited), indent=1))
-        if self.compose:
-            done = self.run(f"-node={WORKER}", str(self.compose), "-f", str(file), "up", "--detach", "--pull=never")
-        else:
-            done = self.run("terrace", "apps", "deploy", "-timeout=6m", str(self.folder))
-        errors = done.stderr[max(done.stderr.rfind("Error"), 0) :]
-        self.error = " ".join(errors.split())[:300] if done.returncode else ""
 
-    def running(self, containers: list[str]) -> set[str]:
-        labels = (f"{self.name} {{}} ", "  " + self.name + "_{}")
-        return {name for name in self.project.services if any(each.format(name) in containers for each in labels)}
+class UnderCompose(Side):
+    def __init__(self, stage: Stage, project: Project, program: pathlib.Path) -> None:
+        super().__init__(stage, f"{project.name}-compose", project)
+        self.command = f"-node={COMPOSE_NODE}", str(program), "-f", str(self.folder / "compose.yaml")
 
-    def new_events(self) -> list[str]:
-        return self.log.read_text().splitlines()[sum(len(each.events) for each in self.steps) :]
+    def up(self, project: Project, *words: str) -> Done:
+        subnet = f"192.168.{project.seed % 256}.0/24"  # Docker's own pools have only 31
+        self.write(project, networks={"default": {"ipam": {"config": [{"subnet": subnet}]}}})
+        return self.stage.run(*self.command, "up", "--detach", *words)
 
-    def is_settled(self, step: str, containers: list[str]) -> bool:
-        events, running = self.new_events(), self.running(containers)
-        for name, service in self.project.services.items():
-            last = next((each for each in reversed(events) if each.split()[:2] in (["start", name], ["end", name])), "")
-            is_back = f"ready {name}" in events and name in running
-            if not service.is_server and last not in ("", f"end {name} 0"):
-                return False
-            if service.is_server and not is_back and (last or (step == RESTART and not self.compose)):
-                return False
-        return True
+    def take(self, step: Step, project: Project) -> Done:
+        """Does what a team would: it pulls its own images, repairs a bad version, and starts what has stayed down."""
+        if step.kind in RESTARTS:
+            return self.up(project, "--no-deps", "--no-recreate", *(each.name for each in project.servers))
+        moved = [name for name in step.edits if not project.services[name].is_database]
+        if (
+            step.kind == Kind.MOVED_TAG
+            and moved
+            and (pulled := self.stage.run(*self.command, "pull", *moved)).returncode
+        ):
+            return pulled
+        if step.kind == Kind.BAD_VERSION:
+            self.up(project)
+        return self.up(run_life.repaired(project))
 
-    def end_step(self, name: str, containers: list[str]) -> None:
-        earlier = [event for each in self.steps for event in each.events]
-        self.steps.append(Step(name, self.error, earlier, self.new_events(), self.running(containers)))
+
+class InCluster(Side):
+    def __init__(self, stage: Stage, life: Life) -> None:
+        super().__init__(stage, life.project.name, life.project)
+        self.life = life
+
+    def apps(self, *words: str) -> Done:
+        return self.stage.run("terrace", "apps", *words)
+
+    def take(self, step: Step, project: Project) -> Done:
+        if step.kind in RESTARTS:
+            return Done([], 0, "", "")
+        if self.life.scales_by_command:
+            if step.kind == Kind.SCALE:
+                return self.apps(
+                    "scale", self.name, *(f"{name}={project.services[name].replicas}" for name in step.edits)
+                )
+            first = {name: {"replicas": each.replicas} for name, each in self.life.project.services.items()}
+            project = Step(Kind.SCALE, first).applied(project)
+        self.write(project)
+        return self.apps("deploy", str(self.folder))
 
     def is_warned_of(self, difference: str) -> bool:
-        result = json.loads(self.run("terrace", "apps", "check", "-json", str(self.folder)).stdout)
+        if SHIPPED not in difference:
+            return False
+        result = json.loads(self.apps("check", "-json", str(self.folder)).stdout)
         warnings = set(result.get("warnings", [])) - set(result.get("harmless", []))
-        return SHIPPED in difference and any(SHIPPED in each and "compose.yaml:" in each for each in warnings)
+        return any(SHIPPED in each and "compose.yaml:" in each for each in warnings)
+
+    def evidence(self) -> list[str]:
+        commands = (
+            self.apps("status", self.name),
+            self.stage.run(f"-node={MANAGER}", "docker", "stack", "ps", self.name),
+        )
+        return [f"    {line}".rstrip() for each in commands for line in (each.stdout + each.stderr).splitlines()]
 
 
-def containers_of(cluster: swarm.Swarm) -> list[str]:
-    labels = "com.docker.compose.project", "com.docker.compose.service", "com.docker.swarm.service.name"
-    line = " ".join(f'{{{{.Label "{each}"}}}}' for each in labels)
-    listed: str = cluster.run("exec", f"-node={WORKER}", "docker", "ps", f"--format={line}", expect=None)
-    return listed.splitlines()
+def error_of(done: Done) -> str:
+    return " ".join(done.stderr[max(done.stderr.rfind("Error"), 0) :].split())[:400] or f"exit code {done.returncode}"
 
 
-def restart_node(cluster: swarm.Swarm, how: str) -> None:
-    if how == "docker":
-        os.kill(cluster.process(WORKER), signal.SIGTERM)
-        return
-    boots = cluster.all_nodes()[WORKER]["boots"]
-    cluster.run(how, WORKER)
-    cluster.until("the worker has booted again", lambda _: cluster.all_nodes()[WORKER]["boots"] > boots, 400)
+@dataclasses.dataclass
+class Result:
+    seed: int
+    outcome: str = AGREE
+    refusals: int = 0
+    lines: list[str] = dataclasses.field(default_factory=list)
 
 
-def take_step(cluster: swarm.Swarm, sides: list[Side], name: str, action: Callable[[], object]) -> None:
-    action()
-    end = time.monotonic() + SETTLING_SECONDS
-    while time.monotonic() < end:
-        containers = containers_of(cluster)
-        if all(each.error or each.is_settled(name, containers) for each in sides):
-            break
-        time.sleep(2)
-    if name == RESTART:
-        time.sleep(QUIET_SECONDS)
-    containers = containers_of(cluster)
-    for each in sides:
-        each.end_step(name, containers)
+class Trial:
+    """Takes one life through its steps, on both sides."""
+
+    def __init__(self, stage: Stage, life: Life, compose: pathlib.Path) -> None:
+        self.stage, self.project = stage, life.project
+        self.theirs, self.ours = UnderCompose(stage, life.project, compose), InCluster(stage, life)
+        self.steps = collections.deque(enumerate(life.steps))
+        self.data = run_judge.Data()
+        self.result = Result(life.project.seed)
+
+    def advance(self) -> None:
+        """Takes the next step, and those that follow until a restart."""
+        while self.steps:
+            self.take(*self.steps.popleft())
+            if self.steps and self.steps[0][1].kind in RESTARTS:
+                return
+
+    def take(self, number: int, step: Step) -> None:
+        project, title = step.applied(self.project), f"step {number}, {step}"
+        self.stage.push(project)
+        before = self.ours.client.containers()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            deploy = pool.submit(self.ours.take, step, project)
+            if run_judge.may_be_refused(self.project, project) and deploy.result().returncode == 1:
+                if not self.ours.client.new_events() and self.ours.client.containers() == before:
+                    self.result.refusals += 1
+                    self.result.lines.append(f"{title}: refused: {error_of(deploy.result())}")
+                    return
+            theirs, ours = self.theirs.take(step, project), deploy.result()
+        self.project = project = run_life.repaired(project)
+        failures = [f"Compose fails: {error_of(theirs)}"] if theirs.returncode else []
+        if ours.returncode != (step.kind == Kind.BAD_VERSION):
+            failures.append(f"the deploy fails: {error_of(ours)}" if ours.returncode else "the deploy succeeds")
+        clients = self.theirs.client, self.ours.client
+        wait_for(lambda: all(each.is_settled(project) for each in clients), SETTLING_SECONDS, 0.5)
+        if step.kind in RESTARTS:
+            time.sleep(QUIET_SECONDS)
+        compose, cluster = (each.end_step(project, number) for each in clients)
+        lost = list(self.data.differences(project, compose, cluster))
+        others = failures or list(run_judge.differences(project, step, compose, cluster))
+        self.result.lines += [f"{title}: {line}" for line in [*(f"DATA: {each}" for each in lost), *others]]
+        if lost or not all(map(self.ours.is_warned_of, others)):
+            self.differ(DIFFER_IN_DATA if lost else DIFFER, compose.events, cluster.events)
+        elif others and self.result.outcome == AGREE:
+            self.result.outcome = WARNED
+
+    def differ(self, outcome: str, theirs: list[str], ours: list[str]) -> None:
+        if self.result.outcome not in (outcome, DIFFER_IN_DATA):
+            self.result.outcome = outcome
+            events = [f"    {side}: {'; '.join(each[:60])}" for side, each in (("Compose", theirs), ("here", ours))]
+            self.result.lines += events + self.ours.evidence()
 
 
-def compare(seeds: list[int], how: str, compose: pathlib.Path) -> Iterator[tuple[int, str, list[str]]]:
-    """Runs the projects in one lab. Yields the seed, the outcome and the differences of each."""
+def compare(seeds: list[int], compose: pathlib.Path) -> Iterator[Result]:
+    """Runs the lives in one lab."""
     with contextlib.ExitStack() as stack:
-        archive = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-")), "image.tar")
-        swarm.save_image(archive, run_generator.IMAGE, run_generator.PROGRAMS, {"www/index.html": b"up"})
-        # It outlasts the node's reboot. terrace takes it for no data, and so holds no service on the node.
-        logs = stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-", dir="/dev/shm"))
-        cluster = stack.enter_context(contextlib.closing(swarm.Swarm("-size=1", "-workers=1", f"-preload={archive}")))
-        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(2 * len(seeds)))
-        projects = [run_generator.generate(seed) for seed in seeds]
-        pairs = [(Side(cluster, logs, each, compose), Side(cluster, logs, each, None)) for each in projects]
-        sides = [side for pair in pairs for side in pair]
-        take_step(cluster, sides, "the first start", lambda: list(pool.map(lambda each: each.start(False), sides)))
-        take_step(cluster, sides, EDIT, lambda: list(pool.map(lambda each: each.start(True), sides)))
-        take_step(cluster, sides, RESTART, lambda: restart_node(cluster, how))
-        for theirs, ours in pairs:
-            steps = zip(theirs.steps, ours.steps, strict=True)
-            lines = [f"{one.name}: {line}" for one, other in steps for line in differences(ours.project, one, other)]
-            outcome = "agree" if not lines else "are warned of" if all(map(ours.is_warned_of, lines)) else "differ"
-            if outcome == "differ":
-                lines += [f"  {each.name}, here: {'; '.join(each.events[:60])}" for each in ours.steps]
-            yield ours.project.seed, outcome, lines
+        stage = Stage(stack)
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(len(seeds)))
+        trials = [Trial(stage, run_life.generate(seed), compose) for seed in seeds]
+        list(pool.map(Trial.advance, trials))
+        for kind in RESTARTS:
+            stage.restart(kind)
+            list(pool.map(Trial.advance, trials))
+        yield from (each.result for each in trials)
 
 
 def main(arguments: list[str]) -> int:
@@ -158,19 +203,19 @@ def main(arguments: list[str]) -> int:
         usage=argparse.SUPPRESS,
     )
     parser.add_argument("-seed", type=int, default=1, help=argparse.SUPPRESS)
-    parser.add_argument("count", type=int, nargs="?", default=60, help=argparse.SUPPRESS)
+    parser.add_argument("count", type=int, nargs="?", default=LIVES_OF_A_LAB, help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
     if isinstance(compose := readers.find_compose(), str) or os.geteuid() != 0:
         print(f"This needs docker compose, but {compose}." if isinstance(compose, str) else "The lab needs root.")
         return 1
     seeds = list(range(options.seed, options.seed + options.count))
-    counts = collections.Counter[str]()
-    for first in range(0, len(seeds), PROJECTS_OF_A_LAB):
-        how = RESTARTS[seeds[first] // PROJECTS_OF_A_LAB % len(RESTARTS)]
-        for seed, outcome, lines in compare(seeds[first : first + PROJECTS_OF_A_LAB], how, compose):
-            counts[outcome] += 1
-            for line in lines:
-                print(f"{seed}: {line}", flush=True)
+    counts, refusals = collections.Counter[str](), 0
+    for first in range(0, len(seeds), LIVES_OF_A_LAB):
+        for result in compare(seeds[first : first + LIVES_OF_A_LAB], compose):
+            counts[result.outcome] += 1
+            refusals += result.refusals
+            for line in result.lines:
+                print(f"{result.seed}: {line}", flush=True)
     summary = ", ".join(f"{count} {outcome}" for outcome, count in counts.most_common())
-    print(f"Of {len(seeds)} projects, with docker compose {readers.VERSION}: {summary}")
-    return 1 if counts["differ"] else 0
+    print(f"Of {len(seeds)} lives, with docker compose {readers.VERSION}: {summary}. Refused steps: {refusals}")
+    return 1 if counts[DIFFER] or counts[DIFFER_IN_DATA] else 0

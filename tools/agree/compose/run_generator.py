@@ -3,6 +3,11 @@
 start SERVICE            name SERVICE NAME yes|no       whether NAME resolves at its start
 ready SERVICE            kept SERVICE PATH COUNT        how many of its earlier starts have left their mark in PATH
 end SERVICE CODE         wrote SERVICE PATH yes|no
+
+Each container holds a pipe /log/SERVICE.ID open. A server reads requests from it, and appends to /log/answers:
+
+NUMBER PATH WORD   ->   NUMBER yes|no      writes the word to PATH
+NUMBER PATH        ->   NUMBER WORD...     reads the words in PATH
 """
 
 from __future__ import annotations
@@ -11,16 +16,38 @@ import dataclasses
 import random
 from typing import Any
 
-IMAGE = "runs:1"
-PROGRAMS = ["sh", "sleep", "cat", "grep", "wc", "httpd", "wget"]
+PROGRAMS = ["sh", "sleep", "cat", "grep", "wc", "httpd", "wget", "mkfifo"]
 STARTED, HEALTHY, COMPLETED = "service_started", "service_healthy", "service_completed_successfully"
-MOUNTS = {"/named": "{name}-data:/named", "/anonymous": "/anonymous", "/made": "./{name}-made:/made"}
-SHIPPED = "/shipped"
+COLOCATED, SEPARATE = "true", "false"  # of the label terrace.colocate
+IMAGE_VOLUME, SHIPPED = "/image", "/shipped"
+# What `volumes` has for each path. An image has its own VOLUME at those without an entry.
+MOUNTS: dict[str, Any] = {
+    "/named": "{name}-data:/named",
+    "/common": "common:/common",
+    "/anonymous": "/anonymous",
+    "/made": "./{name}-made:/made",
+    "/uploads": "./uploads:/uploads",
+    "/device": "{name}-device:/device",
+    "/bound": "{node}/{name}-bound:/bound",
+    "/cache": "{name}-cache:/cache",
+    "/memory": {"type": "tmpfs", "target": "/memory"},
+    SHIPPED: f"./shipped:{SHIPPED}",
+    IMAGE_VOLUME: None,
+    "/tmp": None,
+}
+OWN_VOLUMES = ["/named", "/anonymous", "/made", IMAGE_VOLUME]
+SCRATCH = {"/cache", "/memory", "/tmp"}
 PRELUDE = """note() { echo "$*" >>/log/events; }
 look_up() { if wget -qO- "http://$1:1/" 2>&1 | grep -q 'bad address'; then r=no; else r=yes; fi; note name $ME $1 $r; }
-mark() { note kept $ME $1 $(cat $1/marks | wc -l)
-  if echo x >>$1/marks; then r=yes; else r=no; fi; note wrote $ME $1 $r; }
-note start $ME"""
+append() { if echo $2 >>$1; then echo yes; else echo no; fi; }
+mark() { note kept $ME $1 $(cat $1/marks-$ME | wc -l); note wrote $ME $1 $(append $1/marks-$ME x); }
+convert() { [ "$(cat $1/format)" -gt $RELEASE ] && { note end $ME 4; exit 4; }; echo $RELEASE >$1/format; }
+serve() { while read -r number path word <&3; do
+  echo $number $(if [ "$word" ]; then append $path/words $word; else cat $path/words; fi) >>/log/answers; done; }
+exec 2>/dev/null
+read -r id </proc/sys/kernel/random/uuid; mkfifo /log/$ME.$id; exec 3<>/log/$ME.$id
+note start $ME
+[ $BROKEN = False ] || { note end $ME 1; exit 1; }"""
 
 
 @dataclasses.dataclass
@@ -35,9 +62,18 @@ class Service:
     checked_host: str | None = None
     needs_work_of: str | None = None
     dependencies: dict[str, str] = dataclasses.field(default_factory=dict)
-    mounts: list[str] = dataclasses.field(default_factory=list)
+    paths: list[str] = dataclasses.field(default_factory=list)
     is_exposed: bool = False
-    is_edited: bool = False
+    # A database has an official image. It converts the files in its first path, and older releases can't read them.
+    is_database: bool = False
+    colocate: str | None = None
+    # A life changes these.
+    replicas: int = 1
+    revision: int = 0
+    tag: int = 1
+    release: int = 1  # that the tag names
+    mounts_image_volume: bool = False
+    is_broken: bool = False
 
 
 @dataclasses.dataclass
@@ -49,8 +85,17 @@ class Project:
     def name(self) -> str:
         return f"p{self.seed}"
 
+    @property
+    def servers(self) -> list[Service]:
+        return [each for each in self.services.values() if each.is_server]
+
+    def image(self, service: Service) -> str:
+        if service.is_database:
+            return f"redis:{self.name}-{service.name}-{service.tag}"
+        return f"team/{self.name}-{service.name}:{service.tag}"
+
     def script(self, service: Service) -> str:
-        lines = [PRELUDE, *(f"mark {path}" for path in service.mounts)]
+        lines = [PRELUDE, f"convert {service.paths[0]}"] if service.is_database else [PRELUDE]
         for other in (self.services[name] for name in service.dependencies):
             lines += [f"look_up {name}" for name in (other.name, *other.names.values()) if other.is_server]
         if service.failures:
@@ -58,22 +103,28 @@ class Project:
                 f'[ $(grep -c "^end $ME" /log/events) -ge {service.failures} ] || {{ note end $ME 3; exit 3; }}'
             )
         if not service.is_server:
-            return "\n".join([*lines, f"sleep {service.seconds}", "note end $ME 0"])
+            marks = [f"mark {path}" for path in service.paths]
+            return "\n".join([*lines, *marks, f"sleep {service.seconds}", "note end $ME 0"])
         lines += [f"trap 'exit {service.code}' TERM", f"sleep {service.seconds}"]
         if service.needs_work_of:
             lines.append(f"until grep -q '^end {service.needs_work_of} 0' /log/events; do sleep 1; done")
-        return "\n".join([*lines, "note ready $ME", "httpd -f -p 8080 -h /www & wait"])
+        return "\n".join([*lines, "note ready $ME", "serve &", "httpd -f -p 8080 -h /www & wait"])
 
-    def definition(self, service: Service, log: str, is_edited: bool) -> dict[str, Any]:
-        mounts = [MOUNTS.get(path, f"./shipped:{SHIPPED}").format(name=service.name) for path in service.mounts]
+    def definition(self, service: Service, log: str, node: str) -> dict[str, Any]:
+        mounts = [MOUNTS[path] for path in service.paths if MOUNTS[path]]
+        mounts = [each.format(name=service.name, node=node) if isinstance(each, str) else each for each in mounts]
         settings: dict[str, Any] = {
-            "image": IMAGE,
+            "image": self.image(service),
             "command": ["sh", "-c", self.script(service).replace("$", "$$")],
-            "environment": {"ME": service.name, "EDITED": str(is_edited and service.is_edited)},
-            "volumes": [f"{log}:/log", *mounts],
+            "environment": {"ME": service.name, "REVISION": str(service.revision), "BROKEN": str(service.is_broken)},
+            "volumes": [f"{log}:/log", *mounts, *([IMAGE_VOLUME] if service.mounts_image_volume else [])],
             "depends_on": {other: {"condition": each} for other, each in service.dependencies.items()},
             "deploy": {"endpoint_mode": "dnsrr"},  # for a kernel without IPVS
         }
+        if service.replicas > 1:
+            settings["deploy"]["replicas"] = service.replicas
+        if service.colocate:
+            settings["deploy"]["labels"] = {"terrace.colocate": service.colocate}
         if service.restart:
             settings["restart"] = service.restart
         if service.is_exposed:
@@ -82,16 +133,24 @@ class Project:
             settings |= {"networks": {"default": {"aliases": [name]}}} if key == "alias" else {key: name}
         if service.checked_host:
             test = ["CMD", "wget", "-qO-", f"http://{service.checked_host}:8080/"]
-            settings["healthcheck"] = {"test": test, "start_interval": "1s", "start_period": "90s", "interval": "60s"}
+            settings["healthcheck"] = {"test": test, "start_interval": "2s", "start_period": "90s", "interval": "60s"}
         return settings
 
-    def compose(self, log: str, is_edited: bool) -> dict[str, Any]:
-        """`log` is the node's folder for the events."""
-        services = self.services.values()
-        return {
-            "services": {each.name: self.definition(each, log, is_edited) for each in services},
-            "volumes": {f"{each.name}-data": {} for each in services if "/named" in each.mounts},
-        }
+    def compose(self, log: str, node: str) -> dict[str, Any]:
+        """`log` is the folder for the events, and `node` one that each node has for itself."""
+        volumes: dict[str, Any] = {}
+        for name, service in self.services.items():
+            bound = {"driver_opts": {"type": "none", "o": "bind", "device": f"{node}/{name}-device"}}
+            declared = {
+                "/named": {f"{name}-data": {}},
+                "/common": {"common": {}},
+                "/device": {f"{name}-device": bound},
+                "/cache": {f"{name}-cache": {"labels": {"terrace.disposable": "true"}}},
+            }
+            for path in service.paths:
+                volumes |= declared.get(path, {})
+        services = {name: self.definition(each, log, node) for name, each in self.services.items()}
+        return {"services": services, "volumes": volumes}
 
 
 def make_server(draw: random.Random, project: str, name: str) -> Service:
@@ -102,6 +161,10 @@ def make_server(draw: random.Random, project: str, name: str) -> Service:
     if draw.random() < 0.7:
         service.checked_host = draw.choice(["127.0.0.1", "127.0.0.1", name, *service.names.values()])
     service.is_exposed = draw.random() < 0.5
+    service.is_database = draw.random() < (0.6 if name == "a" else 0.2)
+    service.colocate = draw.choice([None, COLOCATED, SEPARATE] if service.is_database else [None] * 7 + [SEPARATE])
+    if "container_name" not in service.names and not service.is_database:
+        service.replicas = draw.choice([1, 1, 1, 1, 2])
     return service
 
 
@@ -124,16 +187,25 @@ def add_dependencies(draw: random.Random, service: Service, earlier: list[Servic
         service.needs_work_of = draw.choice(work).name
 
 
+def add_paths(draw: random.Random, service: Service, common: str) -> None:
+    """`common` is the path that the project's services may share."""
+    own = [path for path in MOUNTS if path not in (SHIPPED, "/common", "/uploads")]
+    paths = [draw.choice(OWN_VOLUMES)] if service.is_database else []
+    paths += draw.sample(own, draw.choice([0, 1, 1, 2]))
+    paths += [path for path, share in ((IMAGE_VOLUME, 0.25), (common, 0.3), (SHIPPED, 0.02)) if draw.random() < share]
+    service.paths = list(dict.fromkeys(paths))
+    service.mounts_image_volume = IMAGE_VOLUME in paths and draw.random() < 0.2
+
+
 def generate(seed: int) -> Project:
     draw = random.Random(seed)
     project = Project(seed, {})
-    for name in "abcd"[: draw.randint(2, 4)]:
-        is_server = draw.random() < (0.5 if name == "a" else 0.7)
+    common = draw.choice(["/common", "/uploads"])
+    names = "abcd"[: draw.choice([2, 2, 3, 3, 4])]
+    for name in names:
+        is_server = draw.random() < (0.5 if name == "a" else 0.7) or (name == names[-1] and not project.servers)
         service = make_server(draw, project.name, name) if is_server else make_work(draw, name)
         add_dependencies(draw, service, list(project.services.values()))
-        service.mounts = draw.sample(list(MOUNTS), draw.choice([0, 0, 1]))
-        service.mounts += [SHIPPED] if draw.random() < 0.02 else []
-        service.is_edited = draw.random() < 0.5
+        add_paths(draw, service, common)
         project.services[name] = service
-    draw.choice(list(project.services.values())).is_edited = True
     return project
