@@ -21,7 +21,13 @@ namespace {
 using Json = nlohmann::json;
 
 enum class LabelPlace : uint8_t { kService, kVolume, kContainer, kElsewhere };
-enum class LabelValue : uint8_t { kText, kBoolean, kDuration, kSchedule, kPaths };  // the step that uses a text checks it
+enum class LabelValue : uint8_t {
+  kText,
+  kBoolean,
+  kDuration,
+  kSchedule,
+  kPaths
+};  // the step that uses a text checks it
 
 struct KnownLabel {
   std::string_view name;

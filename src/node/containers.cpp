@@ -67,7 +67,7 @@ Containers::Containers(const Parts& parts)
                                                       parts_.endpoints(), std::move(request));
                                 },
                                 [this](PageRequest request) { return serve_volume_paths(docker_, std::move(request)); },
-[this] { return probes_.ingress_address(); }, registry_, log_}),
+                                [this] { return probes_.ingress_address(); }, registry_, log_}),
       disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
                             data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
                             [this] { follow_disk(); }}) {

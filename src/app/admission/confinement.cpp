@@ -21,7 +21,8 @@ using Json = nlohmann::json;
 
 // A rendering has these of terrace's labels. The leader alone sets the others, on services that it treats specially.
 constexpr const char* kServiceLabels =
-    "alarm backup colocate deploy disposable.paths dns_opt done done-in expose fingerprint held https https.redirect https.timeout "
+    "alarm backup colocate deploy disposable.paths dns_opt done done-in expose fingerprint held https https.redirect "
+    "https.timeout "
     "idle lock login migration needs rebalance registry-error retries schedule selinux supervised timeout version "
     "watch";
 constexpr const char* kLocalLogDrivers = "json-file local journald none";

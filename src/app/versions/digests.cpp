@@ -70,7 +70,8 @@ void keep_digests(const std::string& app, AppVersion& next, const Composition& c
       (*next.images)[name] = before->version->images->at(before->service);
       const ImageArchitectures known = before->version->architectures.value_or(ImageArchitectures());
       if (next.architectures) next.architectures->erase(name);
-      if (next.architectures && known.contains(before->service)) (*next.architectures)[name] = known.at(before->service);
+      if (next.architectures && known.contains(before->service))
+        (*next.architectures)[name] = known.at(before->service);
     } else if (next.images->contains(name)) {
       looked_up = now;
     }

@@ -99,7 +99,8 @@ KeptPaths inherited_paths(const Composition& next, const std::map<std::string, c
         if (!mounts_at(service, path)) paths.insert(path);
       }
     }
-    std::erase_if(paths, [&](const std::string& path) { return is_deploy && is_disposable_path(service.labels, path); });
+    std::erase_if(paths,
+                  [&](const std::string& path) { return is_deploy && is_disposable_path(service.labels, path); });
     if (!paths.empty()) all[name] = std::move(paths);
   }
   return all;

@@ -32,9 +32,10 @@ Status<> check_old_leader(Apps& apps, DeployPlan& plan) {
   if (!plan.pull.empty() && plan.pull != "always")
     return refuse(fmt::format("The swarm leader's agent is too old for -pull={}", plan.pull), upgrade);
   for (const auto& [name, image] : plan.last() == nullptr ? PinnedImages() : predicted_images(apps, plan, {}))
-    plan.warn(apps.reporter, fmt::format("The swarm leader's agent is too old to keep the digest of {}. If {} has moved, "
-                                         "this deploy upgrades it. {}",
-                                         name, app::tagged_name(image), upgrade));
+    plan.warn(apps.reporter,
+              fmt::format("The swarm leader's agent is too old to keep the digest of {}. If {} has moved, "
+                          "this deploy upgrades it. {}",
+                          name, app::tagged_name(image), upgrade));
   return {};
 }
 
@@ -75,8 +76,8 @@ Status<> find_new_digests(Apps& apps, DeployPlan& plan) {
     if (next.at(name) != before[name]) plan.new_digests[name] = next.at(name);
     if (!newest.contains(name) || newest.at(name) == next.at(name)) continue;
     plan.held_digests[name] = newest.at(name);
-    apps.reporter.note(fmt::format("{} keeps its digest {}, although {}. To upgrade it, deploy with -pull=always.", name,
-                                   short_digest(next.at(name)), new_digest_text(newest.at(name))));
+    apps.reporter.note(fmt::format("{} keeps its digest {}, although {}. To upgrade it, deploy with -pull=always.",
+                                   name, short_digest(next.at(name)), new_digest_text(newest.at(name))));
   }
   if (!plan.unknown_digests.empty())
     apps.reporter.note(fmt::format("It is unknown whether the tags of {} have moved. {}.",

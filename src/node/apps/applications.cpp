@@ -63,7 +63,8 @@ Applications::Applications(const Parts& parts)
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
       output_(
           {parts.clock, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
-      digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(), parts.settings.cluster, parts.log}),
+      digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(),
+                parts.settings.cluster, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
       warnings_(parts.log) {}
 

@@ -158,7 +158,8 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
     return Failure{action_failed("Reading version " + plan.running_name, "it is missing or damaged in the bucket")};
   const nlohmann::json before = plan.running ? app::describe_version(plan.running->composition) : nlohmann::json();
   const nlohmann::json next = app::describe_version(plan.app.package.composition);
-  const bool has_changes = before != next || !plan.changed_secrets.empty() || !plan.builds.empty() || !plan.new_digests.empty();
+  const bool has_changes =
+      before != next || !plan.changed_secrets.empty() || !plan.builds.empty() || !plan.new_digests.empty();
   if (json) {
     const nlohmann::json result{
         {"name", plan.app.name},
@@ -259,9 +260,10 @@ int apps_deploy_command(Context& context, const Arguments& arguments) {
   AppsCommand command(context, flags);
   folder_flags.add_to(flags);
   flags.boolean("build", &options.building.builds_all, "Also build the services whose image can be pulled.");
-  flags.text("pull", &options.pull, "POLICY",
-             "Override each service's pull_policy. With always, every service gets the digest that its tag has now, also a "
-             "database. With missing or never, each keeps its digest until its image changes.");
+  flags.text(
+      "pull", &options.pull, "POLICY",
+      "Override each service's pull_policy. With always, every service gets the digest that its tag has now, also a "
+      "database. With missing or never, each keeps its digest until its image changes.");
   flags.list("platform", &platforms, "PLATFORMS",
              "Build for linux/amd64, linux/arm64 or both, with a comma. Defaults to the workers' platform.");
   consent.add_auto_approve(flags,

@@ -182,7 +182,8 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
   const std::map<std::string, const ReadVersion*> running = current->by_service();
   std::set<std::string> removed_names;
   if (!desired.removed_version.empty()) removed_names.insert(desired.removed_version);
-  const Result<std::map<std::string, ReadVersion>, DeploymentError> removed = co_await read_versions(app, removed_names);
+  const Result<std::map<std::string, ReadVersion>, DeploymentError> removed =
+      co_await read_versions(app, removed_names);
   if (!removed.ok()) co_return Failure{removed.error()};
   std::map<std::string, const ReadVersion*> earlier = running;
   for (const auto& [name, each] : *removed) earlier.merge(for_all_services(each));
@@ -190,7 +191,8 @@ Task<Result<std::string, DeploymentError>> AppDeployment::look_up(std::string ap
       set_kept_paths(app, platform_variables(parts_.settings, parts_.stacks.find(app)),
                      inherited_paths(loaded->composition, earlier, true), version.files, loaded->composition);
   if (!kept.ok()) co_return Failure{permanent(kept.error())};
-  keep_digests(app, version, loaded->composition, earlier, desired.pull, whole_seconds(parts_.client.loop().clock().wall()));
+  keep_digests(app, version, loaded->composition, earlier, desired.pull,
+               whole_seconds(parts_.client.loop().clock().wall()));
   keep_running_digests(version, loaded->composition, running);
   choose_defaults(version, loaded->composition, running);
   version.first_starts = first_starts_of(app, version, loaded->composition, running);

@@ -83,13 +83,15 @@ class AppDeployment {
   Task<Result<VersionsOfServices, DeploymentError>> read_versions_of(std::string app,
                                                                      std::map<std::string, std::string> names);
   // Changes `loaded`, but does not store it. Only a deploy of files can be refused.
-  Task<Status<DeploymentError>> add_image_mounts(std::string app, Loaded& loaded, DesiredApp desired, AppRecord& record);
+  Task<Status<DeploymentError>> add_image_mounts(std::string app, Loaded& loaded, DesiredApp desired,
+                                                 AppRecord& record);
   Task<Status<DeploymentError>> add_paths_of_deploy(std::string app, Loaded& loaded, DesiredApp desired,
                                                     AppRecord& record, KeptPaths& paths);
   Task<void> add_paths_of_scale(std::string app, AppServices services, Scales scales, KeptPaths& paths);
   // Return the VOLUMEs of a service's containers, and by image those of the services with one replica.
   Task<Result<VolumePaths>> paths_of_tasks(std::string app, std::string name);
-  Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> paths_of_images(std::string app, const Loaded& loaded,
+  Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> paths_of_images(std::string app,
+                                                                                    const Loaded& loaded,
                                                                                     AppRecord& record);
   // Succeeds once the nodes have the images of the services that stop first.
   Task<Status<DeploymentError>> pull_first(std::string app, const Loaded& loaded, AppRecord& record);

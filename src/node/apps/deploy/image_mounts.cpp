@@ -32,7 +32,8 @@ bool has_one_replica(const Scales& scales, const std::string& name, const AppSer
 
 // A scale, a restart or a new secret is one only if it completes a deploy.
 bool is_deploy_of_files(const DesiredApp& desired, const AppRecord& record, const std::vector<ServiceView>& services) {
-  if (record.phase != AppPhase::kDeploying || !record.is_requested || !desired.migrates || desired.job == record.request)
+  if (record.phase != AppPhase::kDeploying || !record.is_requested || !desired.migrates ||
+      desired.job == record.request)
     return false;
   return change_of(desired).action == "deploy" || (desired.joined && desired.joined->request == desired.request) ||
          std::ranges::count(services, record.target.version, &ServiceView::version) == 0;
@@ -71,7 +72,8 @@ std::string why_filled(const std::string& name, const AppService& service, const
 
 std::string why_lost(const std::string& name, const AppService& service, const std::set<std::string>& paths) {
   return fmt::format(
-      "{} has files in {}, a VOLUME of its image, and its next task would start without them. If they don't matter, {}.",
+      "{} has files in {}, a VOLUME of its image, and its next task would start without them. If they don't matter, "
+      "{}.",
       name, fmt::join(paths, ", "), disposable_edit(name, service, paths));
 }
 
@@ -84,7 +86,8 @@ Task<Result<VolumePaths>> AppDeployment::paths_of_tasks(std::string app, std::st
   for (const SwarmTask& task : docker.tasks) {
     const auto node = std::ranges::find(docker.nodes, task.node_id, &SwarmNode::id);
     const bool may_write = task.should_run() && !task.has_exited() && !task.container_id.empty();
-    if (service != nullptr && task.service_id == service->id && may_write && node != docker.nodes.end() && node->is_up())
+    if (service != nullptr && task.service_id == service->id && may_write && node != docker.nodes.end() &&
+        node->is_up())
       containers.emplace_back(*node, task.container_id);
   }
   VolumePaths all;
@@ -99,8 +102,9 @@ Task<Result<VolumePaths>> AppDeployment::paths_of_tasks(std::string app, std::st
 }
 
 // Docker creates a pull's container, and copies the image's files into its volumes.
-Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment::paths_of_images(
-    std::string app, const Loaded& loaded, AppRecord& record) {
+Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment::paths_of_images(std::string app,
+                                                                                                 const Loaded& loaded,
+                                                                                                 AppRecord& record) {
   const AppVersion& version = loaded.stored.version;
   Composition pinned = with_images(loaded.composition, version.images.value_or(PinnedImages()));
   const DockerView docker = parts_.observed.docker();
@@ -126,10 +130,12 @@ Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment:
     const Service wanted = parse_service_spec(spec);
     const std::string& name = users.at(wanted.task.image);
     const auto pull = std::ranges::find(pulls->services, wanted.full_name, &Service::full_name);
-    const auto task = std::ranges::find(pulls->tasks, pull == pulls->services.end() ? "" : pull->id, &SwarmTask::service_id);
+    const auto task =
+        std::ranges::find(pulls->tasks, pull == pulls->services.end() ? "" : pull->id, &SwarmTask::service_id);
     const auto node = std::ranges::find(docker.nodes, task == pulls->tasks.end() ? "" : task->node_id, &SwarmNode::id);
     if (node == docker.nodes.end()) co_return Failure{retryable("no node has pulled the image of " + name)};
-    const Result<std::optional<VolumePaths>> paths = co_await ask_volume_paths(parts_.network, *node, task->container_id);
+    const Result<std::optional<VolumePaths>> paths =
+        co_await ask_volume_paths(parts_.network, *node, task->container_id);
     if (!paths.ok())
       co_return Failure{retryable(fmt::format("the VOLUMEs of {} are unknown: {}", name, paths.error().message))};
     if (*paths) known[wanted.task.image] = **paths;
@@ -148,12 +154,13 @@ Task<Status<DeploymentError>> AppDeployment::add_paths_of_deploy(std::string app
   std::set<std::string> missing;
   version.image_volumes.clear();
   for (const auto& [name, service] : services) {
-    const bool is_known = images->contains(service.image), is_single = has_one_replica(record.target.scales, name, service);
+    const bool is_known = images->contains(service.image),
+               is_single = has_one_replica(record.target.scales, name, service);
     if (is_known && service.image.find('@') != std::string::npos)
       version.image_volumes[service.image] = images->at(service.image);
     std::set<std::string>& kept = paths[name];
     std::set<std::string> filled, lost;
-    for (const auto& [path, has_files] : is_known && is_single ? images->at(service.image) : VolumePaths()) {
+    for (const auto& [path, has_files] : is_known&& is_single ? images->at(service.image) : VolumePaths()) {
       if (is_left_to_keep(service, path)) kept.insert(path);
       if (has_files && kept.contains(path)) filled.insert(path);
     }
@@ -179,7 +186,8 @@ Task<Status<DeploymentError>> AppDeployment::add_paths_of_deploy(std::string app
     if (!lost.empty()) lost_reasons.push_back(why_lost(name, service, lost));
   }
   if (!filled_reasons.empty())
-    co_return Failure{DeploymentError{.why = fmt::format("{}", fmt::join(filled_reasons, " Also, ")), .is_unplaced = true}};
+    co_return Failure{
+        DeploymentError{.why = fmt::format("{}", fmt::join(filled_reasons, " Also, ")), .is_unplaced = true}};
   if (missing.empty()) co_return Status<DeploymentError>();
   missing.insert(consented.begin(), consented.end());  // none was created
   const std::string why = fmt::format(

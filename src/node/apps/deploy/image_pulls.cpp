@@ -56,7 +56,8 @@ std::set<std::string> nodes_with_other_image(const Service& service, const std::
   return ids;
 }
 
-Labels pull_labels(const std::string& app, const AppRecord& record, const AppVersion& version, const std::string& name) {
+Labels pull_labels(const std::string& app, const AppRecord& record, const AppVersion& version,
+                   const std::string& name) {
   Labels labels = {{kPullLabel, rollout_name(app, record)}, {kPullForLabel, name}};
   if (version.registry_errors.contains(name)) labels[kRegistryErrorLabel] = version.registry_errors.at(name);
   return labels;
@@ -142,9 +143,10 @@ std::optional<Json> inspecting_pull(const std::string& app, const AppRecord& rec
                                     const std::string& name, const AppService& service, const DockerView& docker) {
   const auto running = std::ranges::find(docker.services, app + "_" + name, &Service::full_name);
   const auto rank = [&](const SwarmNode& node) {
-    const bool has_task = running != docker.services.end() && std::ranges::any_of(docker.tasks, [&](const SwarmTask& task) {
-      return task.service_id == running->id && task.node_id == node.id && task.is_running();
-    });
+    const bool has_task =
+        running != docker.services.end() && std::ranges::any_of(docker.tasks, [&](const SwarmTask& task) {
+          return task.service_id == running->id && task.node_id == node.id && task.is_running();
+        });
     return std::tuple(node.is_schedulable(), satisfies(node, service.constraints), has_task, node.id);
   };
   const auto best = std::ranges::max_element(docker.nodes, {}, rank);
@@ -165,8 +167,9 @@ PullProgress pull_progress(const std::string& app, const AppRecord& record, cons
   return progress;
 }
 
-Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
-                                          std::vector<Json> specs, Logins logins, std::vector<SwarmNode> nodes) {
+Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app,
+                                                      AppRecord record, std::vector<Json> specs, Logins logins,
+                                                      std::vector<SwarmNode> nodes) {
   constexpr int kBadRequest = 400;
   const std::string rollout = rollout_name(app, record);
   Result<DockerView> docker = co_await read_pulls(engine, rollout, nodes);

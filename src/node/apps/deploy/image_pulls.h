@@ -26,9 +26,9 @@ std::vector<nlohmann::json> needed_pulls(const std::string& app, const AppRecord
 
 // Returns the spec of a pull whose container shows the VOLUMEs of a service's image, or nullopt if no node is ready. It
 // is on a node that is likely to need the image anyway.
-std::optional<nlohmann::json> inspecting_pull(const std::string& app, const AppRecord& record, const AppVersion& version,
-                                              const std::string& name, const AppService& service,
-                                              const DockerView& docker);
+std::optional<nlohmann::json> inspecting_pull(const std::string& app, const AppRecord& record,
+                                              const AppVersion& version, const std::string& name,
+                                              const AppService& service, const DockerView& docker);
 
 // A pull does not count while its node takes no tasks.
 struct PullProgress {
@@ -42,9 +42,9 @@ PullProgress pull_progress(const std::string& app, const AppRecord& record, cons
 
 // Creates the pulls that Docker lacks, and waits a moment for them. The error is retryable while one goes on.
 // Returns their services and tasks.
-Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app, AppRecord record,
-                                          std::vector<nlohmann::json> specs, Logins logins,
-                                          std::vector<SwarmNode> nodes);
+Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app,
+                                                      AppRecord record, std::vector<nlohmann::json> specs,
+                                                      Logins logins, std::vector<SwarmNode> nodes);
 
 // Returns the ids of the pulls that no rollout waits for.
 std::vector<std::string> unwanted_pulls(const AppRecords& records, const DockerView& docker);

@@ -111,7 +111,8 @@ bool DiskPass::is_in_service(const std::string& instance) const {
 // A leader of 0.4.0 calls the copies on a kept disk lost. A service may write before the ledger learns of its task.
 bool DiskPass::has_data(const KeptDisk& disk) const {
   return disk.former != Place() || std::ranges::any_of(view_.ledger.copies, [&](const VolumeCopy& copy) {
-           const bool is_blank = copy.is_missing || (copy.state == CopyState::kUnused && copy.is_empty && copy.services.empty());
+           const bool is_blank =
+               copy.is_missing || (copy.state == CopyState::kUnused && copy.is_empty && copy.services.empty());
            return copy.place == disk.place && !is_blank && !disk.outside.contains(copy.name) &&
                   needs_disk(view_.swarm, copy);
          });

@@ -98,8 +98,10 @@ void DiskPass::follow_volume(KeptDisk& disk) {
   if (volume != nullptr) std::tie(disk.zone, disk.gib) = std::tie(volume->zone, volume->gib);
   const bool is_broken = volume != nullptr && volume->state == EbsVolume::kError;
   if (disk.state == DiskState::kDeleted) {
+    const bool was_retiring = book_.tried.contains(key_of({.kind = DiskCall::kDelete, .volume = disk.volume}));
     if (volume != nullptr && now_ - disk.since > kStaleFactSeconds)
-      enter(disk, DiskState::kSuperseded, fmt::format("EC2 lists the disk {} again.", disk.volume));
+      enter(disk, was_retiring ? DiskState::kRetiring : DiskState::kSuperseded,
+            fmt::format("EC2 lists the disk {} again.", disk.volume));
     return;
   }
   if (disk.state == DiskState::kLost) {
