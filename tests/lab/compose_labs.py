@@ -11,17 +11,18 @@ from polling import until
 sys.path.append(str(world.ROOT / "tools" / "agree"))
 from compose import readers, run_command  # noqa: E402
 
-# Together they have work that ends, retries, checks by own names, a server that needs the work of a service, and a
-# server that Docker does not restart.
-SEEDS = [9, 12, 30, 58, 59]
+# Together they have each kind of step, databases, replicas, images' own volumes, work that ends or retries, checks by
+# own names, a server that needs the work of a service, and a server that Docker does not restart.
+SEEDS = [5, 8, 11, 16, 17]
 
 
 class ComposeUp(lab.LabCase):
     def test_generated_projects_agree(self) -> None:
         compose = readers.find_compose()
         self.assertNotIsInstance(compose, str, compose)
-        results = run_command.compare(SEEDS, "docker", compose)
-        self.assertEqual({seed: lines for seed, _, lines in results}, {seed: [] for seed in SEEDS})
+        results = list(run_command.compare(SEEDS, compose))
+        lines = "\n".join(f"{each.seed}: {line}" for each in results for line in each.lines)
+        self.assertEqual([each.outcome for each in results], [run_command.AGREE] * len(SEEDS), lines)
 
 
 class Endings(DataCase):

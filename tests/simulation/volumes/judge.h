@@ -27,7 +27,8 @@ class Judge {
   void touch(const std::string& service, const std::string& volume, Mark& mark, bool writes) {
     if (mark.line == 0) mark.line = ++counter_;
     int& latest = latest_[{volume, mark.line}];
-    if (mark.write != latest && !may_be_stale_.contains(volume) && !recovered_.contains({volume, mark.line, mark.write}))
+    if (mark.write != latest && !may_be_stale_.contains(volume) &&
+        !recovered_.contains({volume, mark.line, mark.write}))
       scenario_.violated(service + " sees an outdated copy of " + volume);
     latest = mark.write = writes ? ++counter_ : mark.write;
   }

@@ -19,8 +19,8 @@ using Json = nlohmann::json;
 Result<AppPackage, AppProblem> package_of(const Json& service, const std::string& name = "db") {
   const Json file{{"services", {{name, service}}}, {"volumes", {{"data", Json::object()}}}};
   return package_application(
-      "shop", [&](const std::string& path) { return path == "compose.yaml" ? std::optional(file.dump()) : std::nullopt; },
-      {});
+      "shop",
+      [&](const std::string& path) { return path == "compose.yaml" ? std::optional(file.dump()) : std::nullopt; }, {});
 }
 
 ReadVersion version_with(const Json& service, const std::string& name = "db") {
@@ -77,7 +77,8 @@ TEST(ImageVolumes, OnlyTheLabelOfADeployEndsAMount) {
       ReadVersion next = is_deploy ? version_with(service) : versions.at(random() % versions.size());
       KeptPaths paths = inherited_paths(next.composition, for_all_services(running), is_deploy);
       const std::string& declared = all.at(random() % 3);
-      if (is_deploy && is_left_to_keep(read_services(next.composition).at("db"), declared)) paths["db"].insert(declared);
+      if (is_deploy && is_left_to_keep(read_services(next.composition).at("db"), declared))
+        paths["db"].insert(declared);
       keep(next, paths);
       const AppService result = read_services(next.composition).at("db");
       KeptPaths before = kept_paths(running.composition), after = kept_paths(next.composition);

@@ -25,11 +25,15 @@ constexpr const char* kDeploy = "/services/web/deploy/labels/";
 constexpr const char* kVolume = "/volumes/data/labels/";
 
 std::vector<Label> labels() {
-  return {{"terrace.alarm", kDeploy, "errors"},    {"terrace.https", kDeploy, "a.example.com:80"},
-          {"terrace.rebalance", kDeploy, "False"}, {"terrace.schedule", kDeploy, "@daily"},
-          {"terrace.timeout", kDeploy, "5m"},      {"terrace.watch", kDeploy, "5m"},
-          {"terrace.disposable", kVolume, "TRUE"}, {"terrace.shared", kVolume, "true"},
-{"terrace.disposable.paths", kDeploy, "/a, /b"}};
+  return {{"terrace.alarm", kDeploy, "errors"},
+          {"terrace.https", kDeploy, "a.example.com:80"},
+          {"terrace.rebalance", kDeploy, "False"},
+          {"terrace.schedule", kDeploy, "@daily"},
+          {"terrace.timeout", kDeploy, "5m"},
+          {"terrace.watch", kDeploy, "5m"},
+          {"terrace.disposable", kVolume, "TRUE"},
+          {"terrace.shared", kVolume, "true"},
+          {"terrace.disposable.paths", kDeploy, "/a, /b"}};
 }
 
 TEST(AppsLabels, EachIsValidInOnePlace) {
