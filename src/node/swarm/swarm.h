@@ -117,7 +117,7 @@ struct SwarmView {
 
   // Only etcd nodes know the following.
   std::vector<SwarmPeer> peers;        // the instances of all groups, and this node
-  std::set<std::string> gone;          // etcd instances that are terminated, or missing for the grace period
+  std::set<std::string> gone;          // the instances that are terminated, or missing for the grace period
   std::set<std::string> terminated;    // those of them that EC2 calls terminated
   uint64_t reported_generation = 0;    // the newest in the registry, unless the bucket has the state; not trusted
   std::set<std::string> handing_over;  // entries of leaving nodes that must not be drained yet
