@@ -115,9 +115,9 @@ bool keeps_digest(const Json& service, const std::string& pull = "", int64_t now
                   const std::string& name = "db") {
   const std::string image = tagged_name(service["image"]);
   ReadVersion before = version_with(service), next = version_with(service, name);
-  before.version.images = {{"db", (was.empty() ? image : was) + "@old"}};
+  before.version.images = PinnedImages{{"db", (was.empty() ? image : was) + "@old"}};
   keep_digests("shop", before.version, before.composition, {}, "", 1000);
-  next.version.images = {{name, image + "@new"}};
+  next.version.images = PinnedImages{{name, image + "@new"}};
   keep_digests("shop", next.version, next.composition, for_all_services(before), pull, now);
   return next.version.images->at(name).ends_with("@old");
 }
