@@ -84,6 +84,7 @@ AppService read_service(const Json& written, const Json& dependencies) {
   for (const Json& config : list_at(written, "configs")) service.config_targets.insert(text_at(config, "target"));
   service.networks = read_network_keys(written);
   for (const auto& [other, condition] : dependencies.items()) service.dependencies[other] = read_condition(condition);
+  service.has_host_name = written.contains("hostname");
   service.has_logging = written.contains("logging");
   service.has_secret_variables = written.contains(compose::kSecretVariablesKey);
   return service;

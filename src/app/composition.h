@@ -67,6 +67,7 @@ struct AppService {
   uint64_t max_per_node = 0;  // 0 is no limit
   Resources reserved = {};
   bool starts_first = false;  // in an update or in a rollback
+  bool has_host_name = false;
   bool has_logging = false;
   bool has_secret_variables = false;
   std::optional<RestartCondition> restart = {};  // nullopt if its file states none

@@ -7,7 +7,7 @@
 
 #include "app/admission/admission.h"
 #include "app/render/description.h"
-#include "app/versions/digests.h"
+#include "app/volumes/digests.h"
 #include "app/volumes/image_volumes.h"
 #include "app/volumes/replicas.h"
 #include "base/json_fields.h"
@@ -28,8 +28,7 @@ constexpr const char* kDatabaseAdvice =
 void add_mounts(const std::string& app, const app::Composition& composition, compose::EarlierMounts& earlier) {
   for (const auto& [key, volume] : app::read_volumes(app, composition)) earlier.volumes.insert(key);
   for (const auto& [name, service] : app::read_services(composition)) {
-    if (!object_at(object_at(composition.document, "services"), name.c_str()).contains("hostname"))
-      earlier.without_host_name.insert(name);
+    if (!service.has_host_name) earlier.without_host_name.insert(name);
     for (const std::string& target : service.config_targets) earlier.files_at.emplace(name, target);
     for (const app::AppMount& mount : service.mounts) {
       const compose::EarlierMounts::Place place{name, clean_path(mount.target)};

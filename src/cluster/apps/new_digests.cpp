@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "app/versions/digests.h"
+#include "app/volumes/digests.h"
 #include "cluster/apps/leader_answer.h"
 
 namespace terrace::cluster {

@@ -156,7 +156,7 @@ class History(AppsCase):
         commit = subprocess.check_output([*git, "rev-parse", "HEAD"], text=True)[:12]
         self.apps("deploy", folder)
         self.cluster.terrace.environment["CI_JOB_URL"] = "https://ci.example.com/\x1b[2J7"
-        self.fails(1, "deploy", self.app("blog", compose % "bad:2"))
+        self.fails(1, "deploy", self.app("blog", compose % "broken:2"))
         self.apps("deploy", self.app("blog", compose % "a:3"))
         before = self.tasks()
         self.apps("restart", "blog")
@@ -174,7 +174,7 @@ class History(AppsCase):
             ],
         )
         self.assertEqual([each["commit"] for each in entries[:2]], [commit, f"{commit}-dirty"])
-        self.assertEqual([entries[index]["images"][0] for index in (0, 1, 5)], ["a:1", "bad:2", "a:1"])
+        self.assertEqual([entries[index]["images"][0] for index in (0, 1, 5)], ["a:1", "broken:2", "a:1"])
         self.assertIn(f"::{world.ACCOUNT}:", entries[0]["identity"])
         self.assertIn("ci.example.com", entries[1]["ci_run"])
         self.assertNotIn("\x1b", self.apps("history", "blog") + self.cluster.terrace("events"))

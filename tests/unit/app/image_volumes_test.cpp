@@ -6,8 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "app/versions/digests.h"
 #include "app/versions/package.h"
+#include "app/volumes/digests.h"
 #include "app/volumes/users.h"
 #include "compose/image_settings.h"
 #include "compose/official_images.h"

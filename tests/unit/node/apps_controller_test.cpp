@@ -11,6 +11,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/leader_terms.h"
+#include "node/apps/tasks/tickets.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
 #include "records/catalog.h"
@@ -56,6 +57,7 @@ class FakeServices final : public Network, public Processes {
   Task<HttpResult> send(HttpRequest request) override {
     if (!request.unix_socket.empty()) co_return respond_as_docker(request);
     if (request.url.find("/v3/") != std::string::npos) co_return respond_as_etcd(request);
+    if (request.url.find(kVolumePathsPath) != std::string::npos) co_return ok(to_text(ContainerVolumes()));
     if (request.url.find("//api.ecr.") != std::string::npos) co_return respond_as_ecr();
     if (request.url.find("//monitoring.") != std::string::npos) {
       alarms_request = request.body;

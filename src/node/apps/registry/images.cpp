@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "app/registry/ecr_login.h"
-#include "app/versions/digests.h"
+#include "app/volumes/digests.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "docker/labels.h"

@@ -1,4 +1,4 @@
-#include "app/versions/digests.h"
+#include "app/volumes/digests.h"
 
 #include <algorithm>
 #include <optional>
