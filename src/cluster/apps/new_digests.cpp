@@ -10,8 +10,6 @@ namespace terrace::cluster {
 
 namespace {
 
-constexpr Duration kDigestsTimeout = std::chrono::seconds(30);
-
 std::string short_digest(const std::string& pinned) {
   return pinned.substr(pinned.find('@') + 1, std::string_view("sha256:0123456789ab").size());
 }
@@ -45,7 +43,7 @@ std::string new_digest_text(const std::string& pinned) {
   return fmt::format("{} has the new digest {}", app::tagged_name(pinned), short_digest(pinned));
 }
 
-Status<> find_new_digests(Apps& apps, DeployPlan& plan) {
+Status<> find_new_digests(Apps& apps, DeployPlan& plan, bool is_dry_run) {
   if (plan.has_old_leader()) return check_old_leader(apps, plan);
   if (plan.last() == nullptr) return {};
   std::map<std::string, std::string> tags;  // by service
@@ -57,7 +55,7 @@ Status<> find_new_digests(Apps& apps, DeployPlan& plan) {
   }
   if (tags.empty()) return {};
   Result<DigestResponse> response = Failure{Error("The swarm is not responding")};
-  Asking asking{"the digests", kDigestsTimeout};
+  Asking asking{"the digests", std::chrono::seconds(is_dry_run ? 30 : 10)};
   if (apps.is_recent(plan.report))
     response = ask_leader(apps, asking, kDigestRequest.of(plan.app.name), request, kDigestResponse.of(plan.app.name));
   TRY(apps.reporter.check_interrupt());

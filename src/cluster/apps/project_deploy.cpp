@@ -46,7 +46,7 @@ class DeploySequence {
     if (const std::optional<MissingListing> missing = TRY(find_missing_listing(apps_, plan_))) TRY(list(*missing));
     TRY(check(apps_));
     if (!options_.is_dry_run && !plan_.builds.empty()) TRY(options_.with_signals([this] { return build(); }));
-    TRY(find_new_digests(apps_, plan_));
+    TRY(find_new_digests(apps_, plan_, options_.is_dry_run));
     if (options_.is_dry_run) return ProjectDeploy{std::move(plan_)};
     report_changes(apps_.reporter, plan_);
     std::string next = proposal.empty() ? next_command(apps_, plan_) : "add the label above, and deploy again";

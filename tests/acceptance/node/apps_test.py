@@ -58,6 +58,12 @@ class AppsCase(unittest.TestCase):
         """Waits for the controller's first status. Only rejected commands work without it."""
         until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
 
+    def name_worker(self) -> None:
+        """Gives the mock's worker an instance, so that volumes can be placed on it."""
+        self.until_published()
+        with self.engine.lock:
+            self.engine.nodes[-1]["Spec"]["Labels"].update(instance="i-0123456789abcdef0", role="worker")
+
     def app(self, name, compose, **files):
         """Writes a folder with a Compose file and other files, and returns its path."""
         folder = self.cluster.directory / "mine" / name

@@ -73,6 +73,7 @@ class Changes(cancel_test.RequestsCase):
             services["db"] = {"image": "postgres:17", "volumes": ["rows:/rows"]} | db
             return self.app("site", json.dumps({"services": services, "volumes": {"files": {}, "rows": {}}}))
 
+        self.name_worker()
         self.assertIn("terrace.colocate", self.fails(1, "check", project({"deploy": {"replicas": 2}})))
         self.assertIn("terrace.colocate", self.fails(1, "deploy", project({"deploy": {"replicas": 2}})))
         self.apps("deploy", project({}))

@@ -12,7 +12,7 @@ DISPOSABLE = "terrace.disposable.paths"
 
 class Images(apps_test.AppsCase):
     def setUp(self) -> None:
-        self.until_published()
+        self.name_worker()
 
     def deploy(self, name: str, *options: str, code: int = 0, **services: dict[str, Any]) -> str:
         said = self.apps("deploy", *options, self.app(name, json.dumps({"services": services})), code=code)
