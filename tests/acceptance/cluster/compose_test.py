@@ -248,7 +248,8 @@ class Deploy(InFolder):
         for step in range(40):
             before, who = who, generator.choice(sorted(files))
             self.change_user(before, who)
-            action = generator.choice(["deploy", "deploy", "edit", "edit", "take", "set", "aws"]) if step else "deploy"
+            actions = ["deploy", "deploy", "deploy", "edit", "edit", "take", "take", "set", "aws"]
+            action = generator.choice(actions) if step else "deploy"
             if action in ("set", "aws"):
                 earlier |= {stored} if holders else set()
                 stored, holders = f"value-{step}", set()

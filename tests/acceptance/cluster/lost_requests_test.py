@@ -33,6 +33,7 @@ AT_ONCE = ["apps run -detach shop web", "apps secret remove shop key"]
 OTHERS = {
     "apps restore": "it sends and waits as apps backup does",
     "apps volumes create": "the same",
+    "apps volumes keep": "the same",
     "apps volumes move": "the same",
     "apps import": "the same",
     "apps copy": "the same",

@@ -37,6 +37,8 @@ secrets:
 
 
 class AppsCase(unittest.TestCase):
+    has_worker_group = False
+
     @classmethod
     def setUpClass(cls):
         cls.moto = world.Moto()
@@ -45,6 +47,8 @@ class AppsCase(unittest.TestCase):
         cls.addClassCleanup(cls.folder.cleanup)
         cls.account = nodes.Account(cls.moto)
         cls.account.make_group("etcd", 1)
+        if cls.has_worker_group:
+            cls.account.make_group("worker", 1)
         ((instance, address),) = cls.account.instances("etcd").items()
         cls.node = nodes.Node(cls.account, "etcd", instance, address, cls.folder.name, containers="10.240.0.0/13")
         cls.addClassCleanup(cls.node.close)
@@ -59,10 +63,11 @@ class AppsCase(unittest.TestCase):
         until("the swarm leader publishes", lambda: self.account.object("etcd/apps/status.json"), 90)
 
     def name_worker(self) -> None:
-        """Gives the mock's worker an instance, so that volumes can be placed on it."""
+        """Gives the mock's worker the instance of the worker group, so that volumes can be placed on it."""
         self.until_published()
+        (instance,) = self.account.instances("worker")
         with self.engine.lock:
-            self.engine.nodes[-1]["Spec"]["Labels"].update(instance="i-0123456789abcdef0", role="worker")
+            self.engine.nodes[-1]["Spec"]["Labels"].update(instance=instance, role="worker")
 
     def app(self, name, compose, **files):
         """Writes a folder with a Compose file and other files, and returns its path."""

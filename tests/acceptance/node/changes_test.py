@@ -17,6 +17,8 @@ WITH_TOKEN = "services: {web: {image: 'web:%d', secrets: [token]}}\nsecrets: {to
 
 
 class Changes(cancel_test.RequestsCase):
+    has_worker_group = True
+
     def setUp(self) -> None:
         self.until_published()
 

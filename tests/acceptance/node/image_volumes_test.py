@@ -11,6 +11,8 @@ DISPOSABLE = "terrace.disposable.paths"
 
 
 class Images(apps_test.AppsCase):
+    has_worker_group = True
+
     def setUp(self) -> None:
         self.name_worker()
 

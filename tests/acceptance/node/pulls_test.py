@@ -18,11 +18,13 @@ class Pulls(apps_test.AppsCase):
         self.until_published()
         self.pulls: list[dict[str, Any]] = []  # their specs
         self.slow: list[dict[str, Any]] = []  # the tasks that pull an image "slow..."
+        self.ends: list[dict[str, Any]] = []  # the status of each, once it has its image
 
         def start_pull(spec: dict[str, Any]) -> Any:
             answer = apps_engine.Engine.start_pull(self.engine, spec)
             self.pulls.append(spec)
             if spec["TaskTemplate"]["ContainerSpec"]["Image"].startswith("slow"):
+                self.ends.append(self.engine.tasks[-1]["Status"])
                 self.engine.tasks[-1].update(DesiredState="running", Status={"State": "preparing"})
                 self.slow.append(self.engine.tasks[-1])
             return answer
@@ -42,12 +44,13 @@ class Pulls(apps_test.AppsCase):
         services = self.engine.services
         until("no pull is left", lambda: all("_" in each["Spec"]["Name"] for each in list(services.values())), 30)
 
-    def begin_slow_pull(self, name: str) -> set[str]:
+    def begin_slow_pull(self, name: str, replicas: int = 1) -> set[str]:
         """Returns the tasks from before it."""
-        self.deploy(name, web={"image": "a:0"})
-        self.deploy(name, web={"image": "a:1"})
+        web = {"deploy": {"replicas": replicas}}
+        self.deploy(name, web=web | {"image": "a:0"})
+        self.deploy(name, web=web | {"image": "a:1"})
         before = self.running()
-        self.deploy(name, "-detach", web={"image": "slow:2"})
+        self.deploy(name, "-detach", web=web | {"image": "slow:2"})
         until("the report has the wait", lambda: "pulling" in self.state(name).get("waiting", ""), 30)
         self.assertEqual(self.running(), before)
         return before
@@ -91,7 +94,7 @@ class Pulls(apps_test.AppsCase):
         self.node.start(path=f"{self.engine.path}:{os.environ['PATH']}")
         until("it is pulled again", lambda: len(self.slow) == 2, 90)
         self.assertEqual(self.running(), before)
-        self.slow[1].update(DesiredState="shutdown", Status={"State": "failed", "Err": "starting container failed"})
+        self.slow[1].update(DesiredState="shutdown", Status=self.ends[1])
         until("it runs", lambda: self.state("blog")["state"] == "running", 60)
         self.assertEqual(self.engine.stacks["blog"]["services"]["web"]["image"], "slow:2")
         self.until_no_pull_is_left()
@@ -111,7 +114,7 @@ class Pulls(apps_test.AppsCase):
         return [each["version"] for each in json.loads(self.apps("status", "-json", name))["versions"]]
 
     def test_a_node_that_goes_down_is_not_awaited(self) -> None:
-        self.begin_slow_pull("notes")
+        self.begin_slow_pull("notes", replicas=2)  # a single one needs some node, which shows its image's VOLUMEs
         status = self.engine.nodes[-1]["Status"]
         self.addCleanup(status.update, State="ready")
         status["State"] = "down"

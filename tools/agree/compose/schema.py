@@ -60,6 +60,8 @@ VALUES: Document = {
     "build.secrets": ["of-build"],
     "build.secrets.[].source": "other-of-build",
     "restart": "always",
+    "pull_policy": "always",
+    "pull_refresh_after": "12h",
     "isolation": "default",
     "depends_on.*.restart": True,
     "depends_on.*.required": False,
@@ -88,7 +90,10 @@ SIBLINGS: dict[str, Document] = {
     "ulimits.*": {"soft": 2, "hard": 2},
 }
 # The same for the keys whose effect needs other siblings.
-OWN_SIBLINGS: dict[str, Document] = {"env_file.[].required": {"path": "missing.env"}}
+OWN_SIBLINGS: dict[str, Document] = {
+    "env_file.[].required": {"path": "missing.env"},
+    "pull_refresh_after": {"pull_policy": "refresh"},
+}
 FILES = {
     ".env": "V=1\n",
     "a.env": "A=1\n",
