@@ -78,12 +78,9 @@ class MountTranslator {
     const Json& deploy = object_at(service, "deploy");
     const bool is_global = text_at(deploy, "mode").starts_with("global");
     const bool is_colocated = text_at(object_at(deploy, "labels"), kColocateLabel) == "true";
-    const auto is_folder = [](const Json& mount) { return text_at(mount, "type") == "bind"; };
     if (is_colocated && is_global)
       throw AppProblem{fmt::format("{} is global, and can't have {}", name_, kColocateLabel),
                        "A global service runs on each node. Remove the label."};
-    if (is_colocated && own_.empty() && std::ranges::none_of(list_at(service, "volumes"), is_folder))
-      warn(fmt::format("{} has {}, which has no effect without a local volume.", name_, kColocateLabel));
     if (is_global && !own_.empty())
       warn(fmt::format("{} is global, so each node has its own copy of {}. These are not backed up or moved.", name_,
                        fmt::join(own_, ", ")));

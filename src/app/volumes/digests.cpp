@@ -44,6 +44,15 @@ std::string tagged_name(const std::string& image) {
   return last != std::string::npos && name[last] == ':' ? name : name + ":latest";
 }
 
+std::map<std::string, std::string> pull_policies(const AppFiles& files) {
+  std::map<std::string, std::string> policies;
+  const nlohmann::json services = object_at(read_stored_document(files).document, "services");
+  for (const auto& [name, service] : services.items()) {
+    if (service.contains("pull_policy")) policies[name] = text_at(service, "pull_policy");
+  }
+  return policies;
+}
+
 std::map<std::string, const ReadVersion*> for_all_services(const ReadVersion& version) {
   std::map<std::string, const ReadVersion*> all;
   for (const auto& [name, service] : read_services(version.composition)) all[name] = &version;
@@ -54,13 +63,12 @@ void keep_digests(const std::string& app, AppVersion& next, const Composition& c
                   const std::map<std::string, const ReadVersion*>& earlier, const std::string& pull, int64_t now) {
   next.looked_up.clear();
   if (!next.images) return;
-  const nlohmann::json written = object_at(read_stored_document(next.files).document, "services");
+  std::map<std::string, std::string> policies = pull_policies(next.files);
   for (const auto& [name, service] : read_services(composition)) {
     if (service.image.find('@') != std::string::npos) continue;
     const std::set<std::string> volumes = mounts_in(app, composition, service).volumes;
     const bool is_database = !volumes.empty() && compose::is_official_image(service.image);
-    const Duration own = compose::digest_lifetime(text_at(object_at(written, name.c_str()), "pull_policy"))
-                             .value_or(is_database ? Duration::max() : Duration{0});
+    const Duration own = compose::digest_lifetime(policies[name]).value_or(is_database ? Duration::max() : Duration{0});
     const Duration lifetime = compose::digest_lifetime(pull).value_or(own);
     const std::optional<EarlierDigest> before = earlier_digest(app, name, service.image, volumes, earlier);
     int64_t looked_up = 0;

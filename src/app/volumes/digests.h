@@ -12,6 +12,9 @@ namespace terrace::inline app {
 // Returns the name with its tag, also if that is "latest", and without a digest.
 std::string tagged_name(const std::string& image);
 
+// Returns the pull_policy of each service that states one. Docker does not get it.
+std::map<std::string, std::string> pull_policies(const AppFiles& files);
+
 // Returns `version` as that of each of its services.
 std::map<std::string, const ReadVersion*> for_all_services(const ReadVersion& version);
 

@@ -65,7 +65,8 @@ class Images(apps_test.AppsCase):
         self.engine.digests.update({"postgres": "17", "acme/web": "1"})
         self.deploy("wiki", **services)
         self.engine.digests.update({"postgres": "18", "acme/web": "2"})
-        planned = json.loads(self.deploy("wiki", "-dry-run", "-json", **services))
+        said = self.deploy("wiki", "-dry-run", "-json", **services)
+        planned = json.JSONDecoder().raw_decode(said[said.index("{") :])[0]
         self.assertEqual(
             (planned["changes"], planned["new_digests"], planned["held_digests"]),
             (True, {"web": "acme/web:latest@2"}, {"db": "postgres:latest@18"}),

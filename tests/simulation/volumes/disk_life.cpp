@@ -42,6 +42,12 @@ void Life::advance_disks() {
     }
     terminate(one_of(*this, victims));
   }
+  // Sooner or later, an operator replaces a node that is down with a broken disk. A command may wait for that.
+  for (const auto& [id, machine] : disks.ec2.machines) {
+    if (machine.phase == Machine::kRunning && disks.nodes.mounted_on(id).empty() &&
+        disks.ec2.volumes.at(machine.disk).state == node::EbsVolume::kError && draw() < 0.05)
+      terminate(id);
+  }
   if (disks.leader.needs_worker()) add_spare_worker();
   disks.ec2.advance();
   disks.nodes.advance();

@@ -80,11 +80,12 @@ class Judge {
   }
   // A restore acknowledges its files once a leader has stored that it has replaced them.
   void note_swap(const std::string& volume, Mark mark, bool is_stored) {
-    unacknowledged_.erase(volume);
-    if (!is_stored) unacknowledged_[volume] = mark;
+    unacknowledged_.erase({volume, mark.line});
+    if (!is_stored) unacknowledged_[{volume, mark.line}] = mark.write;
   }
   bool is_acknowledged(const std::string& volume, Mark mark) const {
-    return !unacknowledged_.contains(volume) || unacknowledged_.at(volume) != mark;
+    const auto found = unacknowledged_.find({volume, mark.line});
+    return found == unacknowledged_.end() || found->second != mark.write;
   }
   bool is_latest(const std::string& volume, Mark mark) {
     return mark.line != 0 && !replaced_.contains({volume, mark.line}) && latest_[{volume, mark.line}] == mark.write;
@@ -97,7 +98,7 @@ class Judge {
   std::map<std::pair<std::string, int>, int> latest_;
   std::set<std::string> may_be_stale_;
   std::set<std::tuple<std::string, int, int>> recovered_;
-  Files unacknowledged_;
+  std::map<std::pair<std::string, int>, int> unacknowledged_;
   std::set<std::string> given_up_;                  // and not restored since
   std::set<std::pair<std::string, int>> replaced_;  // the lines that a restore has ended
 };

@@ -145,7 +145,6 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"),
        "while no node has that disk: data, web-b-cf3d17."},
       {web_service_with("volumes: [/b], deploy: {mode: global}"), "not backed up"},
-      {web_service_with("deploy: {labels: {terrace.colocate: true}}"), "has no effect"},
       {web_service_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
       {web_service_with("volumes: ['/var/run/docker.sock:/s']"), "root access to its node"},
       {web_service_with("tmpfs: '/a:uid=1'"), "without the tmpfs option uid=1"},

@@ -21,6 +21,7 @@ class Reading(NamedTuple):
     secrets: tuple[str, ...] = ()  # those that a deploy would store
     builds: Document | None = None  # by service
     name: str = ""
+    pull_policies: Document | None = None  # by service
 
 
 def find_compose() -> pathlib.Path | str:
@@ -68,7 +69,8 @@ def read_with_terrace(program: pathlib.Path, folder: pathlib.Path, *options: str
     if not result["valid"]:
         return Reading(None, "{summary}. {detail}".format(**result["error"]))
     warnings = "\n".join(result["warnings"])
-    return Reading(result["stack"], warnings, tuple(result["stored_secrets"]), result["builds"], result["name"])
+    secrets = tuple(result["stored_secrets"])
+    return Reading(result["stack"], warnings, secrets, result["builds"], result["name"], result["pull_policies"])
 
 
 def docker_complaint(stack: Document, folder: pathlib.Path) -> str:

@@ -3,6 +3,7 @@
 #include <charconv>
 #include "app/render/description.h"
 #include "app/versions/defaults.h"
+#include "app/volumes/digests.h"
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -129,6 +130,7 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"harmless", app->package.harmless},
           {"translations", app->package.translations},
           {"builds", builds},
+          {"pull_policies", app::pull_policies(app->package.files)},
           {"stack", checked_stack(*app)}};
 }
 

@@ -51,6 +51,8 @@ Status<> DiskPass::hand_over(const DiskRequest& request) {
   const DiskAnswer* answer = answer_of(instance);
   if (answer == nullptr || disk->former != Place() || has_job(disk->place) || has_run(instance))
     return fail_with(Error::kConflict, instance + (answer == nullptr ? " does not respond." : " has a job or a run."));
+  if (std::ranges::any_of(disks_, [&](const KeptDisk& each) { return each.move.successor == instance; }))
+    return fail_with(Error::kConflict, instance + " takes another disk.");
   if (!disk->is_protected) return fail_with(Error::kConflict, "The disk of " + instance + " is not kept yet.");
   if (answer->mounted != disk->volume || !answer->has_volumes || !answer->is_btrfs)
     return Failure{instance + " does not have its volumes on a data disk with btrfs."};

@@ -149,6 +149,8 @@ void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
     if (copy.is_lost() && !copy.is_missing && reach.is_away() && !is_outside_disk(view, copy))
       copy.state = CopyState::kUnused;
     if (!reach.is_gone()) continue;
+    // A node whose disk is lost may not have told of its last tasks.
+    if (copy.state == CopyState::kInUse && view.disk_of(copy.place) != nullptr) copy.is_empty = false;
     copy.state = CopyState::kLost;
     copy.is_missing = false;
   }
@@ -158,7 +160,9 @@ void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
 void follow_unfilled_copies(const VolumeView& view, const DataJob& job, VolumeLedger& ledger) {
   for (size_t i = job.next; job.is_active() && i < job.steps.size(); ++i) {
     const DataStep& swap = job.steps[i];
-    if (swap.kind != DataStep::kSwap || !view.reach(swap.place).is_away()) continue;
+    const Reach reach = view.reach(swap.place);
+    const bool may_come_back = reach.is_away() || (reach.is_gone() && view.disk_of(swap.place) != nullptr);
+    if (swap.kind != DataStep::kSwap || !may_come_back) continue;
     for (const DataStep& claim : job.steps) {
       if (claim.kind != DataStep::kClaim || claim.place != swap.place) continue;
       for (const std::string& volume : claim.volumes) {
