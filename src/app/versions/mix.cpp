@@ -207,7 +207,7 @@ class Mixer {
   // A network that both versions have keeps its old definition, so that all services meet in it.
   void join_networks(const ReadVersion& from, const Json& old, Json& service) {
     Json networks = networks_by_key(service);
-    const Json before = networks_by_key(old);
+    const Json before = old.empty() ? Json::object() : networks_by_key(old);
     for (const auto& [key, settings] : networks.items()) {
       const Json meaning = meaning_of(from, "networks", key);
       if (!meaning.is_null() && !before.contains(key) && key != "default")

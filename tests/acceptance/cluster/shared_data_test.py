@@ -129,6 +129,18 @@ class SharedData(unittest.TestCase, reports.Reports):
         self.assertIn("values: db_password. These secrets keep their values: mail_token.", plan("-secrets=db_password"))
         self.assertIn("staging uses these: db_password, mail_token.", plan("-secrets=db_password,production"))
 
+    def test_a_backup_without_data_gives_a_secret_back(self) -> None:
+        compose = {"services": {"web": {"image": "a", "secrets": ["key"]}}, "secrets": {"key": {"external": True}}}
+        self.run_shop(compose, {"key": "production"}, parts=[])
+        self.ssm.put_parameter(Name="/harbor/apps/secrets/shop/key", Type="SecureString", Value="later")
+        self.addCleanup(self.ssm.delete_parameter, Name="/harbor/apps/secrets/shop/key")
+        shop = {"name": "shop", "state": "running", "version": "v1", "request": "r1", "services": []}
+        data = {"backups": True, "volumes": [], "jobs": []}
+        self.put("apps/status", {"time": reports.ago(0), "applications": [shop], "data": data})
+        self.assertIn("no data that shop uses", self.request("restore", "shop", expect=1))
+        said = self.terrace("apps", "restore", "-secrets=key", "shop", expect=1)  # nobody answers its question
+        self.assertIn("get the backup's values: key.", said)
+
     def test_a_second_deploy_of_one_project(self) -> None:
         for compose, code in [
             (project(FOLDER), 1),
@@ -175,6 +187,9 @@ class SharedData(unittest.TestCase, reports.Reports):
         self.assertIn("/opt/data/both is left out, because the application blog", self.request("restore", "shop"))
         job = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key=self.keys("jobs/")[0])["Body"])
         self.assertEqual([each["name"] for each in job["copies"]], ["/opt/data/own", "shop_data"])
+        self.run_shop(compose, {}, parts=[{"instance": "i-1", "snapshot": "aaaabbbb", "volumes": ["/opt/data/both"]}])
+        self.put("apps/status", {"time": reports.ago(0), "applications": [shop], "data": data})
+        self.assertIn("has only /opt/data/both", self.request("restore", "shop", expect=1))
 
     def test_the_deletion_of_a_folders_volume_says_that_its_files_stay(self) -> None:
         self.run_shop(project(FOLDER), {})

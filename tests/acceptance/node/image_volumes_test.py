@@ -41,6 +41,23 @@ class Images(apps_test.AppsCase):
         self.deploy("shop", code=1, db={"image": "broken:3"})
         self.assertEqual((self.service("shop")["image"], self.mounts("shop")), ("store:1", ["/data", "/more"]))
 
+    def test_a_service_without_replicas_has_its_volume_for_a_scale(self) -> None:
+        self.engine.volumes["queue:1"] = {"/data": False}
+        self.deploy("later", db={"image": "queue:1", "deploy": {"replicas": 0}})
+        self.apps("scale", "later", "db=1")
+        self.assertEqual(self.mounts("later"), ["/data"])
+
+    def test_only_a_service_that_may_fill_its_volume_gets_time_for_a_first_start(self) -> None:
+        self.engine.volumes.update({"acme/site:2": {"/data": False}, "postgres:2": {"/data": False}})
+        check = {"healthcheck": {"test": ["CMD", "true"]}}
+        self.deploy("site", web=check | {"image": "acme/site:1"}, db=check | {"image": "postgres:1"})
+        site = check | {"image": "acme/site:2"}
+        self.deploy("site", web=site, db=check | {"image": "postgres:2"}, new=site)
+        periods = {name: self.service("site", name)["healthcheck"].get("start_period") for name in ("web", "db", "new")}
+        self.assertEqual(periods["db"], periods["new"])
+        self.assertNotEqual(periods["web"], periods["new"])
+        self.assertEqual(self.mounts("site", "web"), ["/data"])
+
     def test_a_deploy_stops_for_the_files_of_an_image_and_of_a_task(self) -> None:
         self.engine.volumes.update({"code:1": {"/app": True}, "notes:1": {"/data": False}})
         said = self.deploy("blog", code=1, db={"image": "code:1"})

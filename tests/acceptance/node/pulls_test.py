@@ -71,10 +71,10 @@ class Pulls(apps_test.AppsCase):
         self.apps("login", "docker.io", "ada", input="password")
         self.engine.digests.update({"db:2": "good", "same:1": "good"})
         self.deploy("shop", **services(1))
-        self.assertEqual(self.pulled(), ["db:1", "ending:1", "new:1", "same:1@good"], "for their VOLUMEs")
+        self.assertEqual(self.pulled(), ["db:1", "ending:1", "new:1", "off:1", "same:1@good"], "for their VOLUMEs")
         self.pulls.clear()
         self.deploy("shop", **services(2))
-        self.assertEqual(self.pulled(), ["db:2@good", "new:2", "pair:2"])
+        self.assertEqual(self.pulled(), ["db:2@good", "ending:2", "new:2", "off:2", "pair:2"])
         pull = self.pulls[0]
         self.assertEqual(self.engine.logins[pull["Name"]]["password"], "password")
         self.assertEqual(set(pull["TaskTemplate"]), {"ContainerSpec", "Placement", "RestartPolicy"})

@@ -152,7 +152,11 @@ void Life::check_requests() {
   requests_judge_.check_all_ended();
   for (const docker::Service& service : swarm_.docker.services) {
     if (removed_.contains(service.app)) violated("the removal of " + service.app + " is undone");
-    if (service.labels.contains(docker::kStoppedLabel) && !requests_judge_.must_stay_stopped(service.app))
+    // A deploy that is refused for lost data has started nothing.
+    const bool is_refused =
+        leader_.records.contains(service.app) && !leader_.records.at(service.app).missing_volumes.empty();
+    if (service.labels.contains(docker::kStoppedLabel) && !is_refused &&
+        !requests_judge_.must_stay_stopped(service.app))
       violated(service.full_name + " stays stopped");
   }
   for (const DataJob& job : leader_.book.jobs) {
@@ -289,6 +293,8 @@ void Life::restore(const AppBackup& backup, const std::string& app, const Restor
   const Result<DataRequest> request = restore_request(backup, app, scope);
   if (!request.ok()) return (void)note(command, request.error().message);
   say("from the backup " + backup.id);
+  for (const RestoredCopy& copy : request->copies.value())
+    say(fmt::format("  copy {} of {} is{} new", copy.number, copy.name, copy.is_new ? "" : " not"));
   const auto volumes_of = [&](const std::string& each) {
     return app::volumes_of(app::users_in(swarm_.docker.services, each));
   };

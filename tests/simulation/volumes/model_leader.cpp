@@ -246,8 +246,13 @@ void ModelLeader::hold_services() {
 void ModelLeader::replace_files(const RestoredCopy& copy, Mark& mark) {
   // A restore may bring back only a further replica's copy, and that of the single machine must then stay as it is.
   if (copy.number > 1) return judge_.replace_further_copy(copy.name, mark);
-  judge_.rewind(copy.name, mark = snapshots.at(copy.snapshot).marks.at(copy.source));
-  judge_.expect(copy.name, snapshots.at(copy.snapshot).lines.at(copy.source));
+  const Mark saved = snapshots.at(copy.snapshot).marks.at(copy.source);
+  std::set<int> lines = snapshots.at(copy.snapshot).lines.at(copy.source);
+  // After a loss, the services may have gone on with a further copy. It then gets its own earlier files.
+  if (saved.line == mark.line && !lines.contains(saved.line) && judge_.lines_of(copy.name).contains(mark.line))
+    lines = {saved.line};
+  judge_.rewind(copy.name, mark = saved);
+  judge_.expect(copy.name, lines);
 }
 
 ModelLeader::Progress ModelLeader::take_run(const DataJob& job) {

@@ -122,6 +122,19 @@ TEST_F(Rollback, OnlyAnOfficialImageOnItsOldFilesIsKept) {
   EXPECT_THAT(choice("db: {image: 'postgres:17', command: [a], volumes: ['data:/d']}").reverted, IsEmpty());
 }
 
+TEST_F(Rollback, AnAddedDatabaseIsKeptUnlessItReplacesAService) {
+  step_at(1);
+  db().name = "new";
+  const std::string added = "new: {image: 'postgres:18', volumes: ['other:/d']}";
+  EXPECT_THAT(choice(added).kept, IsEmpty());
+  const RollbackChoice both = choice(upgraded_ + ", " + added);
+  const MixedVersion mixed = mixed_version("shop", versions_.at("v1"), both.kept).value();
+  EXPECT_THAT(mixed.kept, ElementsAre("new"));
+  const AppServices services = read_services(read_composition("shop", mixed.version.files, {}).value());
+  EXPECT_EQ(services.at("db").image, "postgres:17");
+  EXPECT_EQ(services.at("new").mounts.at(0).source, "other");
+}
+
 TEST_F(Rollback, AServiceWhoseAlarmFiresGoesBack) {
   web().phase = ServicePhase::kRunning;
   view_.alarm = db().alarm = "slow";

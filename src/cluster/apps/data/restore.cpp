@@ -343,11 +343,14 @@ class Restore {
     if (loads_database()) replaced.push_back("the database " + target_);
     TRY(check_scope());
     if (options_.scope.is_whole()) show_what_stays();
+    if (replaced.empty() && !left_folders_.empty())
+      return refuse(fmt::format("The backup has only {}, which can't be restored", fmt::join(left_folders_, ", ")),
+                    "Nothing was changed. Remove the other mount for the time of the restore.");
     if (deployed() == nullptr) {
       reporter.say(fmt::format(
           "{} is not deployed. It gets that version with its schedules, and those of its secrets that it lacks.",
           target_));
-    } else if (replaced.empty()) {
+    } else if (replaced.empty() && (taken_secrets_.empty() || backup_.has_data())) {
       return refuse("The backup has no data that " + target_ + " uses",
                     "To deploy an earlier version, run \"terrace apps rollback\".");
     } else {

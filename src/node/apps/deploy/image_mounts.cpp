@@ -10,6 +10,7 @@
 #include "base/age.h"
 #include "base/try.h"
 #include "compose/image_settings.h"
+#include "compose/official_images.h"
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/deploy/first_start_time.h"
 #include "node/apps/deploy/image_pulls.h"
@@ -24,10 +25,10 @@ uint64_t replicas_under(const Scales& scales, const std::string& name, const App
   return scales.contains(name) ? scales.at(name) : service.replicas;
 }
 
-// It also does while a scale has stopped it.
+// It also does while it is stopped: a scale to one replica can't look at its image.
 bool has_one_replica(const Scales& scales, const std::string& name, const AppService& service) {
   const uint64_t replicas = replicas_under(scales, name, service);
-  return !service.is_global() && (replicas == 1 || (replicas == 0 && service.replicas == 1));
+  return !service.is_global() && (replicas == 1 || (replicas == 0 && service.replicas <= 1));
 }
 
 // A scale, a restart or a new secret is one only if it completes a deploy.
@@ -246,8 +247,11 @@ Task<Status<DeploymentError>> AppDeployment::add_image_mounts(std::string app, L
     if (paths[name] != before[name] && replicas <= 1) version.sharing.insert(name);
   }
   loaded.composition.sharing = version.sharing;
+  // A team's service that has started without the volume needs no more time with it. A bad version must fail soon.
   for (const std::string& name : first_starts_of(app, version, loaded.composition, running->by_service())) {
-    if (is_deploy && paths[name] != before[name]) version.first_starts.insert(name);
+    const bool may_fill = !names.contains(name) || compose::is_official_image(services.at(name).image) ||
+                          (desired.empty_volumes && desired.empty_volumes->request == record.request);
+    if (is_deploy && may_fill && paths[name] != before[name]) version.first_starts.insert(name);
   }
   co_return Status<DeploymentError>();
 }

@@ -45,6 +45,14 @@ std::string predecessor_of(const std::string& app, const ReadVersion& good, cons
   return {};
 }
 
+// It may be loading its init scripts, which it never repeats. One that replaces another must not run next to that.
+bool is_added_database(const std::string& app, const ReadVersion& good, const ReadVersion& next,
+                       const std::string& name) {
+  const AppServices before = read_services(good.composition), after = read_services(next.composition);
+  return !before.contains(name) && !written_volumes(app, next, after.at(name)).empty() &&
+         std::ranges::all_of(before, [&](const auto& each) { return after.contains(each.first); });
+}
+
 }  // namespace
 
 std::vector<ServiceView> services_ahead(const AppRecord& record, std::vector<ServiceView> services) {
@@ -69,7 +77,10 @@ RollbackChoice choose_rollback(const std::string& app, const AppRecord& record, 
     if (!versions.contains(each.version)) continue;
     const ReadVersion& next = versions.at(each.version);
     const AppServices after = read_services(next.composition);
-    const std::string name = after.contains(each.name) ? predecessor_of(app, good, next, each.name) : "";
+    if (!after.contains(each.name)) continue;
+    if (may_be_kept(record, each) && is_added_database(app, good, next, each.name))
+      choice.kept[each.name] = {&next, each.name};
+    const std::string name = predecessor_of(app, good, next, each.name);
     if (name.empty()) continue;
     if (may_be_kept(record, each)) {
       choice.kept[name] = {&next, each.name};

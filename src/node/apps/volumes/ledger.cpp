@@ -152,7 +152,9 @@ void follow_terminations(const VolumeView& view, VolumeLedger& ledger) {
     // A node whose disk is lost may not have told of its last tasks.
     if (copy.state == CopyState::kInUse && view.disk_of(copy.place) != nullptr) copy.is_empty = false;
     copy.state = CopyState::kLost;
-    copy.is_missing = false;
+    // Only that keeps its tasks from a node that is still shutting down.
+    const SwarmNode* node = view.node_of(copy.place.name);
+    copy.is_missing = copy.is_missing && node != nullptr && node->is_up();
   }
 }
 
