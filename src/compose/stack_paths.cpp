@@ -99,14 +99,23 @@ class PathTranslator {
       if (!written_.contains(path) && !known_volumes_.contains(path))
         warn(fmt::format("{} has no file to ship, and no service may write to it.", shown_path(path)));
       for (std::string outer = directory_of(path); outer != "." && outer != "/"; outer = directory_of(outer)) {
-        if (volumes_.contains(outer))
-          warn(fmt::format("{0} and {1} become separate volumes, so the volume of {1} lacks the files of {0}.",
-                           shown_path(path), shown_path(outer)));
+        if (volumes_.contains(outer)) project_.problems.attempt([&] { check_nested(path, outer); });
       }
     }
   }
 
  private:
+  // Whoever mounts one of them only to read it wants the other's files.
+  void check_nested(const std::string& path, const std::string& outer) {
+    if (written_.contains(path) != written_.contains(outer))
+      throw AppProblem{fmt::format("{} and {} would become separate volumes", shown_path(path), shown_path(outer)),
+                       fmt::format("The service that reads one would miss the other's files. Mount one named volume in "
+                                   "place of both, for {} with \"volume: {{subpath: {}}}\".",
+                                   shown_path(path), path.substr(outer.size() + 1))};
+    warn(fmt::format("{0} and {1} become separate volumes, so the volume of {1} lacks the files of {0}.",
+                     shown_path(path), shown_path(outer)));
+  }
+
   void warn(const std::string& sentence) {
     if (warned_.insert(sentence).second) project_.warnings.push_back(to_utf8(sentence));
   }

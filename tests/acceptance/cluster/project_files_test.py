@@ -128,6 +128,11 @@ class Mounts(InRepository):
             self.assertEqual(len(set(keys) - {"data"}), len(written), (seed, keys))
             self.assertEqual(len(keys), len(written), (seed, keys))
 
+    def test_a_reader_of_a_nested_folder_is_refused(self):
+        for mounts in ("./d:/a", "./d/media:/b:ro"), ("./d:/a:ro", "./d/media:/b"):
+            self.assertIn("subpath: media", self.mounting(*mounts, valid=False)["error"]["detail"])
+        self.assertIn("separate volumes", " ".join(self.mounting("./d:/a", "./d/media:/b")["warnings"]))
+
     def test_what_is_refused(self):
         self.write({".gitignore": "local.ini\n", "local.ini": "x", "tls/key": PRIVATE_KEY, "large": "x" * 1_100_000})
         self.write({f"many/{number}": "x" for number in range(501)} | {"../outside": "x"})

@@ -184,8 +184,8 @@ class GroupPlacement {
     for (const std::string& volume : volumes_) {
       const VolumeCopy* first = is_named_volume(volume) ? TRY(first_copy(volume)) : nullptr;
       if (first == nullptr || !view_.policy.group_services) continue;
-      if (without_first_.contains(volume) && first->belongs_to(app_)) {
-        if (!first->services.empty() && allows_group(first->place)) survivor = first;
+      if (without_first_.contains(volume) && (first->belongs_to(app_) || first->is_found)) {
+        if ((first->is_found || !first->services.empty()) && allows_group(first->place)) survivor = first;
         continue;
       }
       if (anchor == nullptr) anchor = first;
