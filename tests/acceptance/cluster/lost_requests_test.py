@@ -13,7 +13,9 @@ import world
 
 READS = re.compile("GET|HEAD|Get|List|Describe")
 # What makes the cluster act, unlike a version or a notification.
-REQUESTS = re.compile(r"/etcd/(apps/(wanted|jobs|runs)/|(updates|backup|apps/disk-)[\w/-]*\.json)|(Put|Delete)Parameter")
+REQUESTS = re.compile(
+    r"/etcd/(apps/(wanted|jobs|runs)/|(updates|backup|apps/disk-)[\w/-]*\.json)|(Put|Delete)Parameter"
+)
 WAITING = [
     "apps deploy shop",
     "apps rollback shop VERSION",

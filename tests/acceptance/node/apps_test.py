@@ -142,7 +142,8 @@ class Order(AppsCase):
         self.engine.deploy = record
         del self.engine.digests["db:1"]
         self.fails(1, "deploy", self.app("shop", compose % (2, 2)))
-        forward, back = [["db:1@good", "web:2@good"], ["proxy:2@broken"]], [["db:1@good", "web:1@good"], ["proxy:1@good"]]
+        forward = [["db:1@good", "web:2@good"], ["proxy:2@broken"]]
+        back = [["db:1@good", "web:1@good"], ["proxy:1@good"]]
         self.assertEqual(steps, forward + back)
         self.assertEqual(self.tasks("shop_db"), database)
 

@@ -141,7 +141,7 @@ class Project:
         volumes: dict[str, Any] = {}
         for name, service in self.services.items():
             bound = {"driver_opts": {"type": "none", "o": "bind", "device": f"{node}/{name}-device"}}
-            declared = {
+            declared: dict[str, dict[str, Any]] = {
                 "/named": {f"{name}-data": {}},
                 "/common": {"common": {}},
                 "/device": {f"{name}-device": bound},
