@@ -57,7 +57,7 @@ class FakeServices final : public Network, public Processes {
   Task<HttpResult> send(HttpRequest request) override {
     if (!request.unix_socket.empty()) co_return respond_as_docker(request);
     if (request.url.find("/v3/") != std::string::npos) co_return respond_as_etcd(request);
-    if (request.url.find(kVolumePathsPath) != std::string::npos) co_return ok(to_text(ContainerVolumes()));
+    if (request.url.find(kVolumePathsPath) != std::string::npos) co_return ok(records::to_text(ContainerVolumes()));
     if (request.url.find("//api.ecr.") != std::string::npos) co_return respond_as_ecr();
     if (request.url.find("//monitoring.") != std::string::npos) {
       alarms_request = request.body;
