@@ -41,7 +41,7 @@ SCRIPTS = {
     "sqlite": """sh /write sqlite | sqlite3 -bail -cmd '.timeout 9000' -cmd 'PRAGMA journal_mode = WAL' /data/db |
         nc $LISTENER 7000""",
     "postgres": f"""[ -e /data/ready ] || {{ rm -rf /data/db && {POSTGRES}/bin/initdb -Nk -A trust /data/db &&
-        sync -f /data && echo host all all all trust >>/data/db/pg_hba.conf && touch /data/ready; }}
+        echo host all all all trust >>/data/db/pg_hba.conf && sync -f /data && touch /data/ready && sync -f /data; }}
         exec {POSTGRES}/bin/postgres -D /data/db -h '*' -k /tmp -c shared_buffers=8MB""",
     "client": f"""while sleep 0.5; do
         sh /write postgres | {POSTGRES}/bin/psql -qAt -v ON_ERROR_STOP=1 -h postgres -U postgres | nc $LISTENER 7000
