@@ -200,17 +200,19 @@ Task<bool> DataDisk::drain(DiskOrder order) {
   }
   const Result<bool> is_busy = co_await has_replicated_tasks(parts_.docker);
   const Duration now = parts_.loop.clock().monotonic();
-  if (is_busy.ok() && !*is_busy) {
-    if (!idle_since_) idle_since_ = now;
+  const bool is_idle = is_busy.ok() && !*is_busy;
+  idle_since_ = is_idle ? std::optional(idle_since_.value_or(now)) : std::nullopt;
+  if (order.number != order_.number) co_return false;
+  // The proxy of a node without tasks has requests, too.
+  if (phase_ == Phase::kInUse && parts_.has_proxy()) enter(Phase::kWithdrawing);
+  const Duration waited = now - phase_since_;
+  if (phase_ == Phase::kWithdrawing && parts_.has_proxy() && waited < kWithdrawalTimeout) co_return false;
+  if (idle_since_) {
     const bool had_no_tasks = phase_ == Phase::kInUse && !order.volume.empty();
     co_return had_no_tasks || now - *idle_since_ >= kTaskReportDelay;
   }
-  idle_since_.reset();
-  if (order.number != order_.number) co_return false;
-  if (phase_ == Phase::kInUse) enter(Phase::kWithdrawing);
-  const Duration waited = now - phase_since_;
   if (phase_ == Phase::kDraining) co_return waited >= SwarmPolicy{}.drain_timeout;
-  if (!parts_.has_proxy() || waited >= kWithdrawalTimeout) enter(Phase::kDraining);
+  enter(Phase::kDraining);
   co_return false;
 }
 

@@ -125,7 +125,6 @@ TEST(DataDisk, WithoutAnOrderItOnlyAnswersAndGrows) {
 TEST(DataDisk, ANodeWithOnlyGlobalTasksChangesItsDiskAtOnce) {
   DiskNode node;
   node.add_task("node");
-  node.has_proxy = true;
   const VolumesDisk before = node.disk->volumes();
   node.order(1, "vol-new", {"postgres"});
   EXPECT_EQ(node.answer(), (DiskAnswer{"", false, false, 1, true}));
@@ -158,6 +157,22 @@ TEST(DataDisk, TheProxyLeavesFirstAndThenTheTasks) {
     EXPECT_TRUE(node.has_docker) << "it has yet to report the end of the tasks";
     node.wait(do_tasks_stop ? 2 : 185);
     EXPECT_TRUE(node.answer().is_released);
+  }
+}
+
+TEST(DataDisk, TheProxyOfANodeWithoutTasksLeavesFirst) {
+  for (const char* volume : {"vol-new", ""}) {
+    for (const bool does_proxy_stop : {true, false}) {
+      DiskNode node;
+      node.has_proxy = true;
+      node.order(1, volume);
+      node.wait(15);
+      EXPECT_EQ(node.disk->phase(), Phase::kWithdrawing);
+      EXPECT_TRUE(node.has_docker);
+      node.has_proxy = !does_proxy_stop;
+      node.wait(does_proxy_stop ? 1 : 15);
+      EXPECT_TRUE(node.answer().is_released);
+    }
   }
 }
 
