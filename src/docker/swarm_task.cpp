@@ -55,6 +55,7 @@ SwarmTask parse_task(const Json& object) {
   task.container_id = text_at(container, "ContainerID");
   task.spec = parse_task_spec(object_at(object, "Spec"));
   task.status_time = aws::timestamp_at(status, "Timestamp");
+  task.updated = aws::timestamp_at(object, "UpdatedAt");
   task.error = text_at(status, "Err");
   task.exit_code = number_at(container, "ExitCode");
   task.job_iteration = number_at(object_at(object, "JobIteration"), "Index");

@@ -60,6 +60,7 @@ struct SwarmTask {
   std::string container_id = {};
   TaskSpec spec = {};
   Duration status_time{0};  // wall time
+  Duration updated{0};      // wall time, when a manager last stored it
   std::string error = {};
   uint64_t exit_code = 0;
   uint64_t job_iteration = 0;

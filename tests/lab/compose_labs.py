@@ -1,7 +1,10 @@
 """Projects run as they do under `docker compose up`. ./terrace-dev agree up compares more of them."""
 
 import json
+import os
+import signal
 import sys
+from typing import Any
 
 import lab
 import world
@@ -43,6 +46,28 @@ class Endings(DataCase):
         self.assertEqual(self.app("shop")["state"], "rolled back")
         self.assertEqual([each["state"] for each in self.app("shop")["services"]], ["done", "running"])
         self.assertEqual(self.read("shop_web", "/data/log"), "first\nsecond\n")
+        self.a_restart_of_docker_repeats_none(box)
+
+    def a_restart_of_docker_repeats_none(self, box: dict[str, Any]) -> None:
+        """Docker then takes any of a replica's tasks for the last one. So it takes several services to see a fault."""
+
+        def deploy(work: int, web: int) -> None:
+            seeds = {f"seed{n}": box | {"command": ["sh", "-c", f"echo {work} >>/data/log"]} for n in range(6)}
+            server = box | {"command": ["sleep", f"999{web}"], "deploy": {"endpoint_mode": "dnsrr"}}
+            self.deploy("blog", seeds | {"web": server}, volumes={"data": {}})
+
+        def web_tasks() -> list[str]:
+            words = "service", "ps", "--filter=desired-state=running", "--format={{.ID}} {{.CurrentState}}", "blog_web"
+            return [line.split()[0] for line in self.swarm.docker("etcd-1", *words).splitlines() if "Running" in line]
+
+        deploy(work=1, web=1)
+        deploy(work=2, web=1)
+        until("the work is done", lambda: self.app("blog").get("done") == 6, 60)
+        before = web_tasks()
+        os.kill(self.swarm.process("worker-1"), signal.SIGTERM)
+        until("web has a new task", lambda: web_tasks() not in ([], before), 240)
+        deploy(work=2, web=2)
+        self.assertEqual(self.read("blog_web", "/data/log").split(), ["1"] * 6 + ["2"] * 6)
 
     def test_a_server_that_is_done_is_named_and_starts_again(self) -> None:
         self.begin_with_image("-workers=1")

@@ -113,6 +113,12 @@ TEST(AppsEndings, ADoneServiceLosesItsReplicasBeforeDockerWouldRunItAgain) {
   EXPECT_FALSE(done_spec(done, slots, {"n"}));
   EXPECT_EQ(parse_service_spec(done_spec(done, slots, {}).value()).replicas, 0U);
   EXPECT_EQ(parse_service_spec(done_spec(done, {}, {"n"}).value()).replicas, 0U);
+  SwarmTask older = task;
+  older.created -= seconds(60);
+  older.updated = task.updated - seconds(1);
+  EXPECT_FALSE(done_spec(done, slots_of({&task, &older}, false), {"n"}));
+  older.updated = task.updated + std::chrono::microseconds(1);
+  EXPECT_EQ(parse_service_spec(done_spec(done, slots_of({&task, &older}, false), {"n"}).value()).replicas, 0U);
 }
 
 // Keeps its last events, as Docker does.

@@ -40,6 +40,12 @@ std::map<std::string, Duration> gaps_of(const Service& service, const std::vecto
   return gaps;
 }
 
+// Docker takes the task that was reported last for a slot's newest. A Docker that restarts reports all of its tasks
+// again, in any order.
+bool is_hidden_by_older_task(const Slot& slot) {
+  return std::ranges::any_of(slot.all, [&](const SwarmTask* each) { return each->updated > slot.task->updated; });
+}
+
 // A new update would make Docker forget that the last one has failed, and go on with the other replicas.
 bool may_update(const Service& service, const AppRecord& record, const std::vector<Slot>& slots) {
   if (service.update.is_done()) return true;
@@ -60,9 +66,11 @@ std::optional<nlohmann::json> done_spec(const Service& service, const std::vecto
   nlohmann::json spec = service.spec;
   spec["Labels"].emplace(kDoneLabel, std::to_string(service.replicas));
   if (looks_like_server(service, slots)) spec["Labels"][kDoneServerLabel] = "true";
-  // The tasks have the output, so they stay while they can. But Docker runs a task again once its node has left, or
-  // the service has another registry login.
-  const auto is_kept = [&](const Slot& slot) { return ready_nodes.contains(slot.task->node_id); };
+  // The tasks have the output, so they stay while they can. But Docker runs a task again once its node has left, an
+  // older task hides it, or the service has another registry login.
+  const auto is_kept = [&](const Slot& slot) {
+    return ready_nodes.contains(slot.task->node_id) && !is_hidden_by_older_task(slot);
+  };
   if (!are_done || !std::ranges::all_of(slots, is_kept) || service.labels.contains(kLoginLabel))
     spec["Mode"]["Replicated"]["Replicas"] = 0;
   return spec == service.spec ? std::nullopt : std::optional(std::move(spec));
