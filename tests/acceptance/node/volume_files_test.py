@@ -2,6 +2,7 @@
 strikes at any step, and the job is repeated. Even seeds live on btrfs. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
 
 import contextlib
+import itertools
 import mmap
 import os
 import pathlib
@@ -279,6 +280,38 @@ class Files(unittest.TestCase):
         self.assertTrue((life.home.root / "opt/data/d").is_dir())
         with self.assertRaisesRegex(AssertionError, "/opt/data/a b/c is not empty"):
             life.step(life.home, "claim", **claim)
+
+    def test_a_fetch_refuses_a_folder_that_a_link_shares(self) -> None:
+        """The judge is the kernel, in the node's root."""
+        life = self.calm_life()
+        life.edit(5)
+        life.back_up()
+        node = life.home.root / "node"
+        folders = ["/var/opt/data/a", "/var/opt/data/a/in", "/var/opt/data/a b", "/var/opt/data/c*", "/srv"]
+        for folder in folders:
+            (node / folder[1:]).mkdir(parents=True)
+        (node / "opt").symlink_to("var/opt")
+        paths = [each.removeprefix("/var") for each in folders]
+        for number in range(8):
+            link, target = life.dice.choice(["/opt/data", "/srv"]) + f"/link{number}", life.dice.choice(paths)
+            relative = "../" * (3 if link.startswith("/opt") else 1) + f".{target}/"
+            (node / link[1:]).symlink_to(life.dice.choice([target, relative]))
+            paths.append(link)
+        resolve = "import os, sys; os.chroot(sys.argv[1]); print(*map(os.path.realpath, sys.argv[2:]), sep='\\n')"
+        lines = subprocess.check_output([sys.executable, "-c", resolve, node, *paths], text=True).splitlines()
+        real = dict(zip(paths, lines, strict=True))
+
+        def overlap(*pair: str) -> bool:
+            return os.path.commonpath(pair) in pair
+
+        outcomes = set()
+        for folder, other in life.dice.sample(list(itertools.permutations(paths, 2)), 16):
+            is_shared = overlap(real[folder], real[other]) and not overlap(folder, other)
+            outcomes.add(is_shared)
+            with self.assertRaisesRegex(AssertionError, "symbolic link") if is_shared else contextlib.nullcontext():
+                written = f"{folder}\n{other}"
+                life.step(life.home, "fetch", SNAPSHOT=life.snapshot, SOURCES="", FOLDERS=folder, WRITTEN=written)
+        self.assertEqual(outcomes, {True, False})
 
     def test_a_snapshot_that_is_dropped_gives_no_backup_of_what_was_left(self) -> None:
         life = self.calm_life(on_btrfs=True)

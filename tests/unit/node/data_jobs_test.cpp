@@ -1146,6 +1146,17 @@ TEST(DataJobs, NoRestoreReplacesAFolderThatAnotherMountsOrThatTheBackupLacks) {
   EXPECT_GT(std::min(restored, left), 50);
 }
 
+TEST(DataJobs, AFetchIntoAFolderCanFollowTheLinksOfAllWrittenOnes) {
+  DataWorld world(1);
+  mount_folder(world, "shop", "db", "/var/opt/data/a");
+  mount_folder(world, "blog", "web", "/srv/link/");
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  const Json container = container_at(world, kFetch, {.kind = DataJobKind::kRestore, .app = "shop", .source = source});
+  EXPECT_EQ(binds_of(container).at("/"), "/node");
+  EXPECT_THAT(container.at("Env").get<std::vector<std::string>>(),
+              testing::IsSupersetOf({"FOLDERS=/opt/data/a", "WRITTEN=/opt/data/a\n/srv/link"}));
+}
+
 TEST(DataJobs, ALostFolderComesBackNextToItsServicesVolume) {
   DataWorld world(1);
   mount_folder(world, "shop", "db", "/opt/data/a");

@@ -50,6 +50,37 @@ std::set<std::string> volumes_of_run(const DataStep& step) {
   return rules_of(step).needs == StepRules::kPause ? step.volumes : outermost(step.volumes);
 }
 
+// Returns a line for each folder of the run.
+std::string folders_of_run(const DataStep& step) {
+  std::vector<std::string> paths;
+  for (const std::string& volume : volumes_of_run(step)) {
+    if (is_saved_folder(volume)) paths.push_back(folder_storage(volume).path);
+  }
+  return joined(paths, "\n");
+}
+
+// Returns a line for each folder of the place that a service writes to, or has written to.
+std::string written_folders(const DataView& view, const Place& place) {
+  std::set<std::string> paths;
+  const auto add = [&](const std::string& name) {
+    const Storage storage = folder_storage(name);
+    if (name.starts_with('/') && storage.kind == Storage::kFolder) paths.insert(storage.path);
+  };
+  for (const VolumeCopy& copy : view.ledger.copies) {
+    if (copy.place == place && copy.may_have_data()) add(copy.name);
+  }
+  for (const Service& service : view.docker.services) {
+    for (const Mount& mount : service.task.mounts) {
+      if (!mount.is_read_only && !service.labels.contains(kRunLabel)) add(mount.folder);
+    }
+  }
+  return fmt::to_string(fmt::join(paths, "\n"));
+}
+
+bool follows_links(const DataStep& step) {
+  return step.kind == DataStep::kFetch && std::ranges::any_of(step.volumes, is_saved_folder);
+}
+
 Json data_mounts_of(const DataView& view, const DataJob& job) {
   const DataStep& step = job.step();
   Json mounts = Json::array();
@@ -64,6 +95,8 @@ Json data_mounts_of(const DataView& view, const DataJob& job) {
   }
   if (step.kind == DataStep::kClaim && std::ranges::any_of(step.volumes, is_saved_folder))
     mounts.push_back({{"Type", "bind"}, {"Source", "/opt/data"}, {"Target", "/opt/data"}});
+  if (follows_links(step))
+    mounts.push_back({{"Type", "bind"}, {"Source", "/"}, {"Target", "/node"}, {"ReadOnly", true}});
   // The names of applications' volumes have an underscore, unless they may use any name anyway.
   if (step.volumes.empty() && rules_of(step).needs != StepRules::kBucket)
     mounts.push_back({{"Type", "volume"}, {"Source", kDumpVolumePrefix + job.request.app}, {"Target", "/database"}});
@@ -93,14 +126,13 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
   const DataStep& step = job.step();
   const std::string& app = job.request.app;
   const BackupState state = book.apps.contains(app) ? book.apps.at(app) : BackupState();
-  std::vector<std::string> words, folders;
+  std::vector<std::string> words;
   switch (step.kind) {
     case DataStep::kClaim:
       for (const std::string& volume : volumes_of_run(step)) {
-        if (is_saved_folder(volume)) folders.push_back(folder_storage(volume).path);
         if (!is_saved_folder(volume)) words.push_back(volume);
       }
-      return {{"UNKNOWN", joined(words, " ")}, {"FOLDERS", joined(folders, "\n")}};
+      return {{"UNKNOWN", joined(words, " ")}, {"FOLDERS", folders_of_run(step)}};
     case DataStep::kSave:
     case DataStep::kSaveDump:
       return {{"TAG", job.backup.id},
@@ -123,7 +155,10 @@ std::map<std::string, std::string> script_variables(const DataView& view, const 
             copy != step.copies.end() ? copy->source : renamed_volume(volume, app, job.request.source.value().app);
         words.push_back(name_in_snapshot(volume) + "=" + name_in_snapshot(source));
       }
-      return {{"SNAPSHOT", step.snapshot}, {"SOURCES", joined(words, " ")}};
+      return {{"SNAPSHOT", step.snapshot},
+              {"SOURCES", joined(words, " ")},
+              {"FOLDERS", folders_of_run(step)},
+              {"WRITTEN", follows_links(step) ? written_folders(view, step.place) : ""}};
     case DataStep::kCheck:
       if (opens_snapshot(step)) return {};
       return check_variables(view, state, job);
@@ -165,6 +200,8 @@ Json script_container(const DataView& view, const DataBook& book, const DataJob&
   // If the node runs out of memory, the kernel then kills the backup, and not the application.
   if (job.request.kind == DataJobKind::kBackup || job.request.kind == DataJobKind::kCheck)
     container["OomScoreAdj"] = kFirstToBeKilled;
+  // SELinux would hide the node's links.
+  if (follows_links(step)) container["Privileges"]["SELinuxContext"]["Disable"] = true;
   if (is_postgres) container["CapabilityDrop"] = Json::array({"ALL"});
   if (step.kind == DataStep::kSave) container["Labels"][kPauseLabel] = access.environment["MAX_PAUSE"];
   if (!access.secret_id.empty())

@@ -267,6 +267,40 @@ fetch() {
   (cd "$into" && on_root "/volumes/$1" backup --exclude "$into/$1/*" "$1")
 }
 
+# real_path PATH: follows the links of the node, whose root is mounted at /node.
+real_path() {
+  real='' rest=$1/ links=0
+  while [ -n "$rest" ]; do
+    name=${rest%%/*} rest=${rest#*/}
+    case $name in '' | .) continue ;; ..) real=${real%/*} && continue ;; esac
+    if [ $links -lt 40 ] && target=$(readlink "/node$real/$name"); then # the kernel's limit
+      links=$((links + 1)) rest=$target/$rest
+      case $target in /*) real= ;; esac
+    else
+      real=$real/$name
+    fi
+  done
+  printf '%s\n' "$real"
+}
+
+overlap() {
+  case $1/ in "${2%/}"/*) return 0 ;; esac
+  case $2/ in "${1%/}"/*) return 0 ;; esac
+  return 1
+}
+
+# The swarm leader has compared the paths of FOLDERS with those of WRITTEN, but it can't see a link.
+refuse_linked_folders() {
+  printf '%s\n' "${FOLDERS:-}" | while IFS= read -r folder; do
+    [ -n "$folder" ] || continue
+    replaced=$(real_path "$folder")
+    printf '%s\n' "$WRITTEN" | while IFS= read -r other; do
+      overlap "$folder" "$other" || ! overlap "$replaced" "$(real_path "$other")" ||
+        fail "through a symbolic link, $folder has files of $other. Restore the other volumes with -volume"
+    done
+  done
+}
+
 # import_folder VOLUME: fetches an operator's folder. Its extended attributes are those of another machine.
 import_folder() {
   into=$1/$stage/new/folder
@@ -350,6 +384,7 @@ case $1 in
     sync -f /volumes/*
     ;;
   fetch)
+    refuse_linked_folders
     discard
     if [ -n "${IMPORTS:-}" ]; then
       import_folder /volumes/*
