@@ -85,7 +85,8 @@ std::string predecessor_at(const VolumeView& view, const PlacementRequest& reque
 bool is_present(const VolumeView& view, const VolumeLedger& ledger, const std::string& volume) {
   const auto is_copy = [&](const VolumeCopy& copy) { return copy.name == volume && copy.is_live(); };
   const auto mounts = [&](const Service& each) {
-    return std::ranges::count(each.task.mounts, volume, &Mount::source) > 0;
+    const bool has_tasks = !each.is_replicated() || each.replicas > 0;  // a restore first deploys none
+    return has_tasks && std::ranges::count(each.task.mounts, volume, &Mount::source) > 0;
   };
   return std::ranges::any_of(ledger.copies, is_copy) || std::ranges::any_of(view.docker.services, mounts);
 }
@@ -118,7 +119,7 @@ std::optional<Obstacle> known_data(const VolumeView& view, const PlacementReques
                       fmt::format("{} would get a new {} at {}, in place of {}", user.name, volume, path, before),
                       {volume}};
   }
-  if (request.is_change && request.external.contains(volume) && !is_present(view, ledger, volume))
+  if (request.external.contains(volume) && !is_present(view, ledger, volume))
     return Obstacle{
         Obstacle::kMissingData, fmt::format("no node has files in the external volume {}", volume), {volume}};
   return std::nullopt;

@@ -78,7 +78,7 @@ PlacementRequest placement_request(const std::string& app, const Composition& co
   const bool awaits_restore = desired.job == record.request && !desired.migrates;
   request.is_change = record.is_requested && !awaits_restore;
   for (const auto& [key, volume] : read_volumes(app, composition)) {
-    if (volume.is_external) request.external.insert(volume.name);
+    if (volume.is_external && record.is_requested) request.external.insert(volume.name);
   }
   return request;
 }
