@@ -46,9 +46,8 @@ std::string predecessor_of(const std::string& app, const ReadVersion& good, cons
 }
 
 // It may be loading its init scripts, which it never repeats. One that replaces another must not run next to that.
-bool is_added_database(const std::string& app, const ReadVersion& good, const ReadVersion& next,
-                       const std::string& name) {
-  const AppServices before = read_services(good.composition), after = read_services(next.composition);
+bool is_added_database(const std::string& app, const AppServices& before, const ReadVersion& next,
+                       const AppServices& after, const std::string& name) {
   return !before.contains(name) && !written_volumes(app, next, after.at(name)).empty() &&
          std::ranges::all_of(before, [&](const auto& each) { return after.contains(each.first); });
 }
@@ -78,7 +77,7 @@ RollbackChoice choose_rollback(const std::string& app, const AppRecord& record, 
     const ReadVersion& next = versions.at(each.version);
     const AppServices after = read_services(next.composition);
     if (!after.contains(each.name)) continue;
-    if (may_be_kept(record, each) && is_added_database(app, good, next, each.name))
+    if (may_be_kept(record, each) && is_added_database(app, before, next, after, each.name))
       choice.kept[each.name] = {&next, each.name};
     const std::string name = predecessor_of(app, good, next, each.name);
     if (name.empty()) continue;

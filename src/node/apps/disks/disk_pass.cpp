@@ -138,8 +138,8 @@ KeptDisk& DiskPass::record(const std::string& volume, const std::string& instanc
 }
 
 // Gives a further volume of a disk an entry of its own.
-void DiskPass::split_off(const KeptDisk& disk, const std::string& volume, DiskState state) {
-  if (volume.empty()) return;
+KeptDisk* DiskPass::split_off(const KeptDisk& disk, const std::string& volume, DiskState state) {
+  if (volume.empty()) return nullptr;
   KeptDisk& other = record(volume, disk.place.name, disk.role);
   if (volume == disk.volume) {
     std::tie(other.zone, other.gib, other.snapshot) = std::tie(disk.zone, disk.gib, disk.snapshot);
@@ -149,6 +149,7 @@ void DiskPass::split_off(const KeptDisk& disk, const std::string& volume, DiskSt
   enter(other, state,
         fmt::format("The disk {} {}.", volume,
                     retires ? "is no longer needed" : "is no longer used, and stays until an operator deletes it"));
+  return &other;
 }
 
 void DiskPass::enter(KeptDisk& disk, DiskState state, const std::string& text) {

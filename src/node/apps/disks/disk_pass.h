@@ -27,7 +27,8 @@ class DiskPass {
   KeptDisk* disk_in(const std::string& instance);
   KeptDisk* recorded(const std::string& volume);
   KeptDisk& record(const std::string& volume, const std::string& instance, const std::string& role);
-  void split_off(const KeptDisk& disk, const std::string& volume, DiskState state);
+  // Returns the new entry, or null for an empty `volume`.
+  KeptDisk* split_off(const KeptDisk& disk, const std::string& volume, DiskState state);
   void enter(KeptDisk& disk, DiskState state, const std::string& text);
   void note(const KeptDisk& disk, const char* kind, const std::string& text);
   void explain(KeptDisk& disk, std::string why, std::string command = {}, bool needs_operator = false) const;

@@ -258,9 +258,10 @@ void DiskPass::abandon_move(KeptDisk& disk, const std::string& why, bool blames_
       own->is_protected = false;
     }
   }
-  if (!move.copy.empty()) {  // the successor may have it, although EC2 still calls it available
-    split_off(disk, move.copy, DiskState::kRetiring);
-    std::tie(disks_.back().place, disks_.back().arrived) = std::tuple(Place(move.successor), now_);
+  // The successor may have it, although EC2 still calls it available.
+  if (KeptDisk* copy = split_off(disk, move.copy, DiskState::kRetiring)) {
+    copy->place = Place(move.successor);
+    copy->arrived = now_;
   }
   if (blames_successor) disk.avoided[move.successor] = now_;
   const std::string text = fmt::format("The disk of {} has not gone to {}, because {}{}", disk.place.name,
