@@ -140,6 +140,30 @@ class ComingBack(BackupCase):
         self.assertEqual(on_worker("ls -A /plain", "site_plain:/plain"), "")
 
 
+class LinkedFolders(BackupCase):
+    def test_a_restore_leaves_the_files_that_another_application_has_through_a_link(self) -> None:
+        self.begin_with_writers("-workers=1", "-systemd")
+
+        def on_worker(script: str) -> str:
+            return self.swarm.run("exec", "-node=worker-1", "sh", "-ec", f"cd /opt/data; {script}")
+
+        def deploy(name: str, folder: str) -> None:
+            image = self.writers.compose()["services"]["postgres"]["image"]
+            web = {"image": image, "entrypoint": ["sleep", "9999"], "deploy": {"endpoint_mode": "dnsrr"}}
+            self.deploy(name, {"web": web | {"volumes": [f"{folder}:/files"]}})
+
+        on_worker("mkdir real; echo first >real/shop; ln -s /opt/data/real link")
+        deploy("shop", "/opt/data/real")
+        self.terrace("apps", "backup", "shop")
+        on_worker("echo second >real/shop")
+        self.terrace(*OVERWRITE, "shop")
+        self.assertEqual(on_worker("cat real/*"), "first\n")
+        deploy("blog", "/opt/data/link")
+        on_worker("echo post >link/blog")
+        self.assertIn("symbolic link", " ".join(self.terrace(*OVERWRITE, "shop", expect=1).split()))
+        self.assertEqual(on_worker("cat real/*"), "post\nfirst\n")
+
+
 class UnderWrites(BackupCase):
     def test_twenty_backups_pass_the_databases_checks(self) -> None:
         self.begin_with_writers("-workers=1")
