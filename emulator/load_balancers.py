@@ -38,13 +38,15 @@ defaults
   balance roundrobin
   retries 0
   http-reuse always
-  option forwardfor
   timeout connect 10s
   timeout client {idle}s
   timeout server {idle}s
 """
 BACKEND = """\
 backend targets
+  acl forwarded req.fhdr(x-forwarded-for) -m found
+  http-request set-header X-Forwarded-For "%[req.fhdr(x-forwarded-for)], %[src]" if forwarded
+  http-request set-header X-Forwarded-For %[src] unless forwarded
   http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]
   option httpchk GET {group.health_check_path}
   timeout check {group.health_check_timeout_seconds}s

@@ -21,6 +21,7 @@ DOCKER = ("docker", "docker-proxy", "containerd", "containerd-shim-runc-v2", "do
 POSTGRESQL = "17"
 OTHER_POSTGRESQL = ("15", "16", "18")  # for the tests of dumps
 RESTIC = "0.18"
+CADDY = "2.11"  # for the edits of the manual
 BUSYBOX_SUITE = "trixie"  # has 1.37, as Alpine has in the images of restic and PostgreSQL
 IGNITION = "v2.24.0"
 
@@ -141,6 +142,10 @@ def install_postgresql(version: str = POSTGRESQL) -> str:
 
 def install_restic() -> str:
     return install_from_conda("restic", "restic", RESTIC, FOLDER)
+
+
+def install_caddy() -> str:
+    return install_from_conda("caddy", "caddy", CADDY, referee.DOWNLOADS)
 
 
 def install_ignition(path: str) -> str:

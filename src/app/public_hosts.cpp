@@ -8,13 +8,19 @@
 namespace terrace::inline app {
 
 std::vector<compose::PublicHost> hosts_in(const Labels& labels) {
-  Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(label_text(labels, compose::kHttpsLabel));
+  std::string text = label_text(labels, compose::kHttpsLabel);
+  if (text.starts_with(compose::kPrivateMark)) text.erase(0, compose::kPrivateMark.size());
+  Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(text);
   return hosts.ok() ? std::move(*hosts) : std::vector<compose::PublicHost>();
 }
 
 std::vector<std::string> redirects_in(const Labels& labels) {
   if (hosts_in(labels).empty()) return {};
   return compose::parse_redirect_label(label_text(labels, compose::kRedirectLabel)).value_or({});
+}
+
+bool is_private(const Labels& labels) {
+  return label_text(labels, compose::kHttpsLabel).starts_with(compose::kPrivateMark);
 }
 
 std::set<std::string> host_names_in(const Labels& labels) {

@@ -13,6 +13,8 @@ namespace terrace::inline app {
 
 std::vector<compose::PublicHost> hosts_in(const Labels& labels);
 std::vector<std::string> redirects_in(const Labels& labels);
+// Returns whether the hosts need a password, or are only for some addresses.
+bool is_private(const Labels& labels);
 // Returns the hosts without their paths, also those that redirect.
 std::set<std::string> host_names_in(const Labels& labels);
 // In seconds; 0 without the label.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/address_block.h"
 #include "base/text.h"
 
 namespace terrace::compose {
@@ -14,6 +15,7 @@ namespace {
 
 constexpr size_t kMaxHostLength = 253;
 constexpr size_t kMaxHostsOfAService = 100;
+constexpr size_t kMaxAllowedBlocks = 200;
 constexpr int kMaxPort = 65535;
 constexpr size_t kMaxPathLength = 100;
 constexpr const char* kHostRule =
@@ -68,6 +70,19 @@ Result<std::vector<std::string>, std::string> parse_redirect_label(const std::st
     hosts.push_back(std::move(host));
   }
   return hosts;
+}
+
+Result<std::vector<std::string>, std::string> parse_allow_label(const std::string& text) {
+  static const RE2 kEntry(R"(([^\s,]+))", RE2::Latin1);
+  std::vector<std::string> blocks;
+  std::string block;
+  for (re2::StringPiece rest(text); RE2::FindAndConsume(&rest, kEntry, &block);) {
+    if (blocks.size() == kMaxAllowedBlocks) return Failure{fmt::format("It can have {} entries", kMaxAllowedBlocks)};
+    if (!is_address_block(block)) return Failure{fmt::format("Entry {} is no address", blocks.size() + 1)};
+    blocks.push_back(block);
+  }
+  if (blocks.empty()) return Failure{std::string("It has no entry")};
+  return blocks;
 }
 
 Result<std::vector<PublicHost>, std::string> parse_https_label(const std::string& text) {

@@ -12,6 +12,12 @@ namespace terrace::compose {
 inline constexpr const char* kHttpsLabel = "terrace.https";              // under `deploy`
 inline constexpr const char* kRedirectLabel = "terrace.https.redirect";  // hosts that redirect to the service's first
 inline constexpr const char* kHttpsTimeoutLabel = "terrace.https.timeout";  // for a response, and of a quiet WebSocket
+// These two make the service's hosts private. The swarm leader replaces the password's secret:// with a salted hash.
+inline constexpr const char* kPasswordLabel = "terrace.https.password";
+inline constexpr const char* kAllowLabel = "terrace.https.allow";  // CIDR blocks
+inline constexpr const char* kOpenLabel = "terrace.https.open";    // the project's other guards need not hold
+// Begins the stored kHttpsLabel of a private service. A swarm leader of 0.4.0 then finds no host in it.
+inline constexpr std::string_view kPrivateMark = "private,";
 inline constexpr const char* kHttpsNetwork = "https";  // joined by an application's public services and the proxies
 
 // Advice for a program that listens on the address of its host name. A task has one for each of its networks.
@@ -30,6 +36,7 @@ struct PublicHost {
 Result<std::vector<PublicHost>, std::string> parse_https_label(const std::string& text);
 
 Result<std::vector<std::string>, std::string> parse_redirect_label(const std::string& text);
+Result<std::vector<std::string>, std::string> parse_allow_label(const std::string& text);
 
 // Returns the host of "HOST" or "HOST/PATH".
 inline std::string host_part(const std::string& name) {

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "compose/merge.h"
 #include "compose/normalize.h"
+#include "compose/passwords.h"
 
 namespace terrace::compose {
 
@@ -60,6 +61,7 @@ void Folder::read_variables(const std::string& path, const std::string& user, co
 }
 
 const std::string* Scope::find(const std::string& name) const {
+  if (asked != nullptr) asked->insert(name);
   if (const std::string* value = outer == nullptr ? nullptr : outer->find(name)) return value;
   const auto found = own.find(name);
   return found == own.end() ? nullptr : &found->second;
@@ -67,8 +69,10 @@ const std::string* Scope::find(const std::string& name) const {
 
 Lookup Loader::lookup_in(const Scope& scope) {
   return [this, &scope](const std::string& name) {
-    used_variables_.insert(name);
-    return scope.find(name);
+    const std::string* value = scope.find(name);
+    if (used_variables_.insert(name).second && value != nullptr && may_be_password(name, *value))
+      used_passwords_.insert(*value);
+    return value;
   };
 }
 

@@ -45,6 +45,7 @@ class Folder {
 struct Scope {
   const Scope* outer = nullptr;
   Variables own;
+  std::set<std::string>* asked = nullptr;  // gets each name that is looked up
 
   const std::string* find(const std::string& name) const;
 };
@@ -62,6 +63,7 @@ class Loader {
   // Returns a lookup in `scope` that records the names in used_variables().
   Lookup lookup_in(const Scope& scope);
   const std::set<std::string>& used_variables() const { return used_variables_; }
+  const std::set<std::string>& used_passwords() const { return used_passwords_; }
   const Places& places() const { return places_; }
 
  private:
@@ -81,6 +83,7 @@ class Loader {
   Budget& budget_;
   Problems& problems_;
   std::set<std::string> used_variables_;
+  std::set<std::string> used_passwords_;
   Places places_;
   std::vector<std::string> including_;  // the chain of files that is being loaded
   std::vector<std::string> extending_;  // the chain of services that is being extended

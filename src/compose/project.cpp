@@ -65,29 +65,49 @@ class ProjectReader {
     return std::move(project_);
   }
 
-  std::string read_name() {
+  // Returns nullopt if it states none. The name may have gaps.
+  std::optional<std::string> read_name() {
     const std::vector<std::string> files = read_settings();
-    std::string name = setting(kNameVariable);
-    if (!name.empty()) return name;
+    if (const std::string* own = scope_.find(kNameVariable); own != nullptr && !own->empty()) return *own;
+    std::optional<std::string> name;
     for (const std::string& file : files) {
       const auto documents = read_yaml_documents(folder_.read(file, ""), budget_);
       if (!documents.ok()) return {};
       for (const YamlDocument& each : *documents) {
-        if (each.value.contains("name"))
-          name = each.value["name"].is_string() ? text_at(each.value, "name") : json_text(each.value["name"]);
+        if (!each.value.contains("name")) continue;
+        const Json& value = each.value["name"];
+        name = value.is_string() || value.is_null() ? text_at(each.value, "name") : json_text(value);
       }
     }
-    const Result<std::string, std::string> text = interpolate(name, loader_.lookup_in(scope_), budget_);
-    return text.ok() && !first_gap(*text) ? *text : "";
+    if (!name) return {};
+    const Result<std::string, std::string> text = interpolate(*name, loader_.lookup_in(scope_), budget_);
+    return text.ok() ? std::optional(*text) : std::nullopt;
   }
 
- private:
+  ProjectInput read_input(const Variables& shell) {
+    ProjectInput input{{}, {kNameVariable}};
+    platform_.asked = &input.asked;
+    try {
+      read_document();
+      take_build_secrets_from(shell);
+      input.meaning = std::move(project_.document);
+    } catch (const AppProblem& problem) {
+      input.meaning = Json::array({problem.summary, problem.detail});
+    }
+    platform_.asked = nullptr;
+    return input;
+  }
+
   // Reads the variables, and returns the Compose files.
   std::vector<std::string> read_settings() {
     const std::vector<std::string>& named = options_.files;
-    const bool has_dot_env = options_.env_files.empty();
-    for (const std::string& path : options_.env_files)
-      folder_.read_variables(path, "-env-file", loader_.lookup_in(platform_), dot_env_.own);
+    std::vector<std::string> env_files = options_.env_files;
+    if (env_files.empty()) env_files = split(setting("COMPOSE_ENV_FILES"), ',');
+    std::erase(env_files, "");
+    const bool has_dot_env =
+        env_files.empty() && !has_word("1 t true", ascii_lower(setting("COMPOSE_DISABLE_ENV_FILE")));
+    for (const std::string& path : env_files)
+      folder_.read_variables(clean_path(path), "-env-file", loader_.lookup_in(platform_), dot_env_.own);
     if (has_dot_env)
       read_dot_env(clean_path(join_path(named.empty() ? "." : directory_of(named[0]), ".env")), platform_, dot_env_);
     std::vector<std::string> files = compose_files();
@@ -97,7 +117,8 @@ class ProjectReader {
     return files;
   }
 
-  void read_all() {
+ private:
+  void read_document() {
     platform_.own[kNameVariable] = project_.name;
     const std::vector<std::string> files = read_settings();
     Json& document = project_.document =
@@ -114,6 +135,24 @@ class ProjectReader {
       problems.attempt([&] { read_labels(service.key(), service.value()); });
     }
     drop_entries_of(skipped);
+  }
+
+  void take_build_secrets_from(const Variables& shell) {
+    std::set<std::string> of_tasks;
+    for (Json service : project_.document["services"]) {
+      service.erase("build");
+      add_references(service, "secrets", of_tasks);
+    }
+    for (auto& [key, secret] : project_.document["secrets"].items()) {
+      const auto value = shell.find(text_at(secret, "environment"));
+      if (!of_tasks.contains(key) && value != shell.end()) secret.emplace("value", value->second);
+    }
+  }
+
+  void read_all() {
+    read_document();
+    Json& document = project_.document;
+    Problems& problems = project_.problems;
     take_builds(project_, options_.local);
     drop_gaps(project_.name, "", document, problems);
     project_.is_incomplete = !problems.empty();
@@ -122,6 +161,7 @@ class ProjectReader {
     for (const auto& secret : document["secrets"].items())
       problems.attempt([&] { take_secret(secret.key(), secret.value()); });
     project_.sources = folder_.used();
+    project_.passwords = loader_.used_passwords();
     project_.places = loader_.places();
   }
 
@@ -411,13 +451,39 @@ Project read_project(const std::string& name, const FileReader& read, const Vari
   return ProjectReader(name, read, variables, options, budget).read();
 }
 
-std::string stated_name(const FileReader& read, const Variables& variables, const ProjectOptions& options) {
+Result<std::string, AppProblem> stated_name(const FileReader& read, const Variables& variables,
+                                            const ProjectOptions& options) {
+  Budget budget;
+  std::optional<std::string> name;
+  try {
+    name = ProjectReader("", read, variables, options, budget).read_name();
+  } catch (const AppProblem&) {
+    return std::string();  // read_project() reports it
+  }
+  if (!name) return std::string();
+  if (const std::optional<std::string> gap = first_gap(*name))
+    return Failure{AppProblem{"The project's name needs " + *gap,
+                              "Without it, the name could be another application's. Set it in .env, give it a default, "
+                              "or name the application with -name."}};
+  if (app_name_of(*name).empty())
+    return Failure{AppProblem{"The project's name is empty",
+                              "It has no ASCII letter or digit. Correct it, or remove it to get the folder's name."}};
+  return app_name_of(*name);
+}
+
+std::vector<std::string> default_files(const FileReader& read) {
   Budget budget;
   try {
-    return ProjectReader("", read, variables, options, budget).read_name();
+    return ProjectReader("", read, {}, {}, budget).read_settings();
   } catch (const AppProblem&) {
-    return {};  // read_project() reports it
+    return {};
   }
+}
+
+ProjectInput read_input(const std::string& name, const FileReader& read, const Variables& variables,
+                        const ProjectOptions& options, const Variables& shell) {
+  Budget budget;
+  return ProjectReader(name, read, variables, options, budget).read_input(shell);
 }
 
 std::string app_name_of(const std::string& project) {

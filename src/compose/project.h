@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/result.h"
 #include "compose/budget.h"
 #include "compose/local_files.h"
 #include "compose/places.h"
@@ -19,6 +20,7 @@ namespace terrace::compose {
 
 inline constexpr size_t kMaxSecretBytes = 4096;         // the limit of SSM
 inline constexpr size_t kMaxConfigBytes = 1000 * 1024;  // Docker's limit
+inline constexpr const char* kUsualContainerNetwork = "10.240.0.0/13";
 
 struct SecretSource {
   std::string file;                  // empty unless the value is in a file
@@ -62,6 +64,7 @@ struct ProjectOptions {
   std::vector<std::string> env_files = {};  // as with --env-file
   LocalFiles* local = nullptr;              // without it, nothing is built and no path of the project is mounted
   EarlierMounts earlier = {};
+  std::string container_network = {};  // of the cluster; empty if that is unknown
 };
 
 struct Project {
@@ -70,6 +73,7 @@ struct Project {
   std::map<std::string, std::string> configs;   // contents by key, without external configs
   std::map<std::string, SecretSource> secrets;  // by key, without those that `terrace apps secret` sets
   std::vector<std::string> sources;             // the files that were read, which excludes those of secrets
+  std::set<std::string> passwords;              // the values of such variables, wherever they were filled in
   std::string directory;                        // of its first Compose file
   Builds builds;
   Places places;
@@ -91,9 +95,22 @@ struct Project {
 Project read_project(const std::string& name, const FileReader& read, const Variables& variables,
                      const ProjectOptions& options, Budget& budget);
 
-// Returns the name that a project gives itself, with COMPOSE_PROJECT_NAME or `name`. Returns an empty string if it has
-// none, or can't be read.
-std::string stated_name(const FileReader& read, const Variables& variables, const ProjectOptions& options);
+// Returns the name that a project gives itself, with COMPOSE_PROJECT_NAME or `name`, as an application's name. Returns
+// an empty string if it has none, or can't be read. Fails if the name is empty, or lacks a variable.
+Result<std::string, AppProblem> stated_name(const FileReader& read, const Variables& variables,
+                                            const ProjectOptions& options);
+
+// Returns the Compose files that are read unless the command names any.
+std::vector<std::string> default_files(const FileReader& read);
+
+// All that variables can change in a project.
+struct ProjectInput {
+  nlohmann::json meaning;       // the merged files, or the error
+  std::set<std::string> asked;  // the variables that were looked up
+};
+// A build's secret without a value gets it from `shell`.
+ProjectInput read_input(const std::string& name, const FileReader& read, const Variables& variables,
+                        const ProjectOptions& options, const Variables& shell);
 
 // Returns the name of a project or a folder with the characters that an application's name may have.
 std::string app_name_of(const std::string& project);

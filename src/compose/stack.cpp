@@ -55,7 +55,7 @@ void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, c
       each = is_empty ? mapping.erase(each) : std::next(each);
       continue;
     }
-    const bool is_set = *each != false && !each->empty();
+    const bool is_set = *each != false && *each != "" && !each->empty();
     if (is_set && child->support == Support::kRefused)
       dropped.problems.add({fmt::format("{} can't use {}", owner, path), child->reason});
     if (is_set) (child->support == Support::kHarmless ? dropped.harmless : dropped.ignored).insert(path);
@@ -147,6 +147,10 @@ void check_name_in_docker(const Project& project, const std::string& kind, const
                                longest)};
 }
 
+const Json& deploy_labels(const Json& service) {
+  return object_at(object_at(service, "deploy"), "labels");
+}
+
 void for_each_service(Project& project, const std::function<void(const std::string& name, Json& service)>& step) {
   for (const auto& each : project.document["services"].items())
     project.problems.attempt([&] { step(each.key(), each.value()); });
@@ -161,12 +165,14 @@ std::string key_from(const std::string& identity) {
 }
 
 void translate_to_stack(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget) {
-  const std::array<std::function<void()>, 13> steps = {[&] { translate_project_paths(project, read, options, budget); },
+  const std::array<std::function<void()>, 15> steps = {[&] { translate_project_paths(project, read, options, budget); },
+                                                       [&] { keep_restrictions(project); },
                                                        [&] { drop_unsupported_keys(project); },
                                                        [&] { check_external_entries(project); },
                                                        [&] { check_labels(project); },
                                                        [&] { translate_secret_variables(project); },
                                                        [&] { check_addresses(project); },
+                                                       [&] { check_access(project, options); },
                                                        [&] { translate_services(project, budget); },
                                                        [&] { fix_host_names(project, options); },
                                                        [&] { translate_https(project); },

@@ -23,15 +23,19 @@ bool is_scheduled(const nlohmann::json& service);
 void mark_runs(Project& project, const std::set<std::string>& awaited, Budget& budget);
 
 void translate_project_paths(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget);
+void keep_restrictions(Project& project);
 void translate_secret_variables(Project& project);
 void check_labels(Project& project);
 void check_addresses(Project& project);
+void check_access(Project& project, const ProjectOptions& options);
 void translate_services(Project& project, Budget& budget);
 void fix_host_names(Project& project, const ProjectOptions& options);
 void translate_https(Project& project);
 void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);
 void translate_networks(Project& project);
+
+const nlohmann::json& deploy_labels(const nlohmann::json& service);
 
 // Calls `step` for each service, and adds what it throws to the project's problems.
 void for_each_service(Project& project,

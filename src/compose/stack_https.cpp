@@ -51,6 +51,21 @@ std::vector<std::string> take_redirects(const std::string& name, Json& service) 
   return std::move(*hosts);
 }
 
+// Writes the labels of a private service in their plain form.
+void mark_if_private(const std::string& name, Json& labels) {
+  const std::string text = text_at(labels, kAllowLabel);
+  labels.erase(kAllowLabel);
+  if (!trim(text).empty()) {
+    const Result<std::vector<std::string>, std::string> blocks = parse_allow_label(text);
+    if (!blocks.ok())
+      throw AppProblem{fmt::format("{} has the invalid {} \"{}\"", name, kAllowLabel, text.substr(0, kMaxLabelShown)),
+                       blocks.error() + ". Write addresses or CIDR blocks, such as 203.0.113.7,198.51.100.0/24."};
+    labels[kAllowLabel] = joined(*blocks, ",");
+  }
+  if (labels.contains(kAllowLabel) || labels.contains(kPasswordLabel))
+    labels[kHttpsLabel] = std::string(kPrivateMark) + text_at(labels, kHttpsLabel);
+}
+
 void check_public_service(const std::string& name, const Json& service) {
   const Json& deploy = object_at(service, "deploy");
   const Json& labels = object_at(deploy, "labels");
@@ -127,6 +142,7 @@ void translate_https(Project& project) {
                          "A host or a path can route to only one service. Change one of them."};
     }
     check_public_service(name, service);
+    mark_if_private(name, service["deploy"]["labels"]);
     keep_available(project, name, service);
     if (object_at(service, "networks").empty()) service["networks"]["default"] = Json::object();
     service["networks"][kHttpsNetwork] = Json::object();

@@ -35,7 +35,7 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 13> kKnownLabels = {{
+constexpr std::array<KnownLabel, 16> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
     {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
     {kColocateLabel, LabelPlace::kService, LabelValue::kBoolean},
@@ -43,6 +43,9 @@ constexpr std::array<KnownLabel, 13> kKnownLabels = {{
     {kDisposablePathsLabel, LabelPlace::kService, LabelValue::kPaths},
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
     {kHttpsTimeoutLabel, LabelPlace::kService, LabelValue::kDuration},
+    {kAllowLabel, LabelPlace::kService, LabelValue::kText},
+    {kOpenLabel, LabelPlace::kService, LabelValue::kBoolean},
+    {kPasswordLabel, LabelPlace::kService, LabelValue::kText},
     {kRedirectLabel, LabelPlace::kService, LabelValue::kText},
     {kRebalanceLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kScheduleLabel, LabelPlace::kService, LabelValue::kText},

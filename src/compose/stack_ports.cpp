@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/address_block.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/https_label.h"
@@ -70,6 +71,10 @@ Json port_for_docker(const Port& port, int published) {
   return entry;
 }
 
+bool is_loopback(const std::string& address) {
+  return address == "localhost" || is_in_block(address, "127.0.0.0/8") || is_in_block(address, "::1");
+}
+
 class PortTranslator {
  public:
   PortTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
@@ -79,10 +84,15 @@ class PortTranslator {
     const bool is_on_host = text_at(service, "network_mode") == "host" || networks.contains("host");
     Json ports = Json::array();
     std::set<std::string> seen;
-    std::map<std::string, std::vector<std::string>> by_address;
+    std::set<std::string> local;
     bool is_dropped = false;
     is_public_ = is_public_ || object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel);
     for (const Json& entry : take_member(service, "ports")) {
+      const std::string address = text_at(entry, "host_ip");
+      if (is_loopback(address)) {
+        keep_unpublished(name, entry, local);
+        continue;
+      }
       Port port;
       if (!project_.problems.attempt([&] { port = checked_port(name, entry); })) continue;
       if (port.protocol == "tcp" && (port.published.first == 80 || port.published.first == 443))
@@ -94,10 +104,12 @@ class PortTranslator {
       if (!port.is_host_mode && text_at(object_at(service, "deploy"), "endpoint_mode") == "dnsrr")
         throw AppProblem{name + " can't publish a port with endpoint_mode: dnsrr",
                          "Give the port mode: host, or remove endpoint_mode."};
-      const std::string address = entry.value("host_ip", "0.0.0.0");
-      if (address != "0.0.0.0" && address != "::")
-        by_address[address].push_back(port.published.first == 0 ? "a port for " + std::to_string(port.target)
-                                                                : "port " + text_at(entry, "published"));
+      if (!address.empty() && address != "0.0.0.0" && address != "::")
+        throw AppProblem{
+            fmt::format("{} can't publish a port only on {}{}", name, address,
+                        project_.places.of(name, "ports", address)),
+            "A swarm opens it on all addresses, to the whole VPC and its other applications. If you want that, remove "
+            "the address. Otherwise remove the port: the application's services reach each other without it."};
       if (port.published.first != port.published.last)
         warn(fmt::format("{} publishes all of the ports {}, not just one of them.", name, text_at(entry, "published")));
       for (int published = port.published.first; published <= port.published.last; ++published) {
@@ -108,11 +120,10 @@ class PortTranslator {
         ports.push_back(std::move(translated));
       }
     }
-    for (const auto& [address, names] : by_address)
-      warn(
-          fmt::format("{} opens {}{} to the whole VPC and its other applications, not only to {}. Remove it from "
-                      "\"ports\", unless you want that: the application's services reach each other without it.",
-                      name, names[0], names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "", address));
+    if (!local.empty())
+      project_.remark(fmt::format(
+          "{} does not publish {}{}, which is only for 127.0.0.1. The application's services reach it by name.", name,
+          *local.begin(), local.size() > 1 ? fmt::format(" and {} more", local.size() - 1) : ""));
     if (is_dropped) warn(name + " listens on the host network, so its ports are not used.");
     if (!ports.empty()) service["ports"] = std::move(ports);
   }
@@ -135,6 +146,13 @@ class PortTranslator {
 
  private:
   void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+
+  // The swarm would open it to all. It still tells where the program listens.
+  void keep_unpublished(const std::string& service, const Json& entry, std::set<std::string>& local) {
+    const std::string target = std::to_string(number_at(entry, "target"));
+    if (local.insert("port " + target).second && ascii_lower(entry.value("protocol", "tcp")) == "tcp")
+      project_.document[kExposeKey][service].push_back(target);
+  }
 
   // Only services with mode: host can share a port, on different nodes.
   void claim(const std::string& service, const Port& port, int published) {

@@ -15,10 +15,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-const Json& deploy_labels(const Json& service) {
-  return object_at(object_at(service, "deploy"), "labels");
-}
-
 bool is_replicated(const Json& service) {
   const std::string mode = text_at(object_at(service, "deploy"), "mode");
   return mode.empty() || mode == "replicated";

@@ -11,6 +11,7 @@
 #include "compose/https_label.h"
 #include "compose/image_settings.h"
 #include "compose/merge.h"
+#include "compose/passwords.h"
 #include "compose/security_option.h"
 #include "compose/stack.h"
 #include "compose/syntax.h"
@@ -24,14 +25,6 @@ using Json = nlohmann::json;
 constexpr int64_t kMinMemoryBytes = 4 << 20;  // in swarm mode
 constexpr int64_t kSmallestWorkerBytes = 1 << 30;
 constexpr int kMigrationRetries = 10;  // for a plain on-failure, because later deploys wait for a migration
-
-bool is_password(const std::string& variable, const std::string& value) {
-  const std::string text = ascii_lower(value);
-  if (text.empty() || text == "1" || text == "true" || text == "yes") return false;  // MYSQL_RANDOM_ROOT_PASSWORD
-  const std::string name = ascii_upper(variable);
-  return name.ends_with("PASSWORD") || name.ends_with("SECRET") || name.ends_with("SECRET_KEY") ||
-         name.ends_with("TOKEN");
-}
 
 // Swarm mode evaluates {{...}} in the environment, which Compose leaves alone. This keeps each as text, unless it is
 // written for swarm mode, as {{.Task.Slot}} is, or belongs to a block or variable of such an action.

@@ -1,13 +1,11 @@
 #include "docker/placement.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <limits>
 #include <optional>
 
+#include "base/address_block.h"
 #include "base/text.h"
 
 namespace terrace::inline docker {
@@ -44,16 +42,6 @@ bool holds(const std::string& constraint, const SwarmNode& node) {
 }
 
 }  // namespace
-
-bool is_in_block(const std::string& address, const std::string& block) {
-  const size_t slash = block.find('/');
-  const int64_t bits = slash == std::string::npos ? 32 : std::strtol(block.c_str() + slash + 1, nullptr, 10);
-  in_addr mine{}, first{};
-  if (inet_pton(AF_INET, address.c_str(), &mine) != 1 || bits < 0 || bits > 32 ||
-      inet_pton(AF_INET, block.substr(0, slash).c_str(), &first) != 1)
-    return false;
-  return uint64_t{ntohl(mine.s_addr ^ first.s_addr)} >> (32 - bits) == 0;
-}
 
 bool satisfies(const SwarmNode& node, const std::vector<std::string>& constraints) {
   return std::ranges::all_of(constraints, [&](const std::string& each) { return holds(each, node); });

@@ -9,9 +9,6 @@
 
 namespace terrace::inline docker {
 
-// `block` is an IPv4 address or a CIDR block.
-bool is_in_block(const std::string& address, const std::string& block);
-
 // Returns whether the node meets all constraints of a list. An unknown constraint is never met.
 bool satisfies(const SwarmNode& node, const std::vector<std::string>& constraints);
 // Returns whether the service's constraints allow its tasks on the node.

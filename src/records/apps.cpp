@@ -90,11 +90,18 @@ void describe(Fields& fields, EmptyVolumes& volumes) {
   fields.required("names", volumes.names);
 }
 
+void describe(Fields& fields, NamedFiles& files) {
+  fields.always("compose", files.compose);
+  fields.always("env", files.env);
+}
+
 void describe(Fields& fields, ProjectOrigin& origin) {
   fields.optional("name", origin.name);
   fields.always("path", origin.path);
   fields.optional("repository", origin.repository);
   fields.optional("folders", origin.folders);
+  fields.optional("files", origin.files);
+  fields.optional("worktrees", origin.worktrees);
 }
 
 void describe(Fields& fields, JoinedDeploy& joined) {

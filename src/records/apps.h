@@ -79,6 +79,13 @@ struct EmptyVolumes {
   bool operator==(const EmptyVolumes&) const = default;
 };
 
+// The files of -f and -env-file, from the project's folder. Those outside of the project are left out.
+struct NamedFiles {
+  std::vector<std::string> compose = {};
+  std::vector<std::string> env = {};
+  bool operator==(const NamedFiles&) const = default;
+};
+
 // The Compose project that an application was last deployed from.
 struct ProjectOrigin {
   std::string name;        // from `name:` or COMPOSE_PROJECT_NAME; empty if it has none
@@ -86,6 +93,8 @@ struct ProjectOrigin {
   std::string repository;  // the name of its git remote, and its path there; empty without a remote
   // Who may deploy it, as FOLDER or FOLDER@REMOTE, each with the rank that -name has given it. 0.3.0 knows none.
   std::map<std::string, uint64_t> folders = {};
+  std::optional<NamedFiles> files = {};  // 0.4.0 records none
+  std::set<std::string> worktrees = {};  // the paths in worktrees of one repository that may deploy it
   bool operator==(const ProjectOrigin&) const = default;
 };
 

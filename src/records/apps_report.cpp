@@ -208,6 +208,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("architectures", report.architectures);
   fields.optional("usage", report.usage);
   fields.optional("requests", report.requests);
+  fields.optional("container_network", report.container_network);
 }
 
 }  // namespace terrace::inline records

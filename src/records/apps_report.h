@@ -180,6 +180,7 @@ struct AppsReport {
   std::set<std::string> architectures = {};    // of the workers: "amd64", "arm64"
   std::optional<Usage> usage = {};             // reports from before 0.4.0 may lack it
   std::vector<PendingRequest> requests = {};   // the oldest first
+  std::string container_network = {};          // 0.4.0 does not report it
 };
 
 void describe(Fields& fields, AppReport& app);

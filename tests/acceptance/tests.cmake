@@ -19,6 +19,11 @@ set(long_tests referee stock recorded lives types_1 types_2 answers_1 answers_2 
 set(packages_tests package container_image arm64_agent)
 set(last_release_tests changes node_config)
 
+add_executable(proxy-config acceptance/node/proxy_config.cpp)
+target_compile_options(proxy-config PRIVATE ${unoptimised})
+target_link_libraries(proxy-config PRIVATE node agent_models)
+set_target_properties(proxy-config PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+
 set(timeout 2700) # next to the labs, a computing test may get a tenth of a processor
 if(CMAKE_CXX_FLAGS_DEBUG MATCHES "-fsanitize")
   set(timeout 6000)

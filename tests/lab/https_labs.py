@@ -104,6 +104,34 @@ class PublicDeploys(ReplicasCase):
             self.terrace("apps", "remove", "-auto-approve", "blog")
 
         self.counted("a new route", add_and_remove_a_route, self.hosts)
+        self.a_host_becomes_private_and_a_service_has_no_network()
+
+    def a_host_becomes_private_and_a_service_has_no_network(self) -> None:
+        def deploy(allow: str) -> None:
+            compose = public_shop.compose(9, 2)
+            web = compose["services"]["web"]
+            web["deploy"]["labels"] |= {"terrace.https.password": "secret://team", "terrace.https.allow": allow}
+            alone = {"image": web["image"], "network_mode": "none", "deploy": {"endpoint_mode": "dnsrr"}}
+            compose["services"]["alone"] = alone | {"command": ["sleep", "9999"]}
+            self.terrace("apps", "deploy", self.write_app("shop", compose))
+
+        def set_password(text: str) -> None:
+            (self.folder / "password").write_text(text + "\n")
+            self.swarm.run("exec", "sh", "-c", f"terrace apps secret set shop team <{self.folder}/password")
+
+        def statuses(*options: str) -> set[str]:
+            return {self.get(f"https://{HOST}/", *options)[-3:] for _ in self.swarm.nodes("worker")}
+
+        set_password("first")
+        deploy("0.0.0.0/0")
+        self.assertEqual([statuses(), statuses("-ua:first")], [{"401"}, {"200"}])
+        set_password("second")
+        self.assertEqual([statuses("-ua:first"), statuses("-ua:second")], [{"401"}, {"200"}])
+        deploy("203.0.113.7")
+        self.assertEqual(statuses("-ua:second", "-HX-Forwarded-For: 203.0.113.7"), {"403"})
+        routes = self.terrace("apps", "run", "shop", "alone", "--", "cat", "/proc/net/route")
+        self.assertIn("eth0", routes)
+        self.assertNotRegex(routes, r"(?m)^\w+\s+00000000\s", "it has a default route")
 
 
 class PublicRoutes(HttpsCase):

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/address_block.h"
 #include "base/json_fields.h"
-#include "docker/placement.h"
 
 namespace terrace::inline app {
 
@@ -30,10 +30,6 @@ std::multimap<std::string, Subnet> subnets_of(const std::string& app, const Comp
       subnets.emplace(docker_name(app, key, network), Subnet{key, text_at(range, "subnet")});
   }
   return subnets;
-}
-
-bool blocks_overlap(const std::string& one, const std::string& other) {
-  return is_in_block(one.substr(0, one.find('/')), other) || is_in_block(other.substr(0, other.find('/')), one);
 }
 
 // Returns the first service that publishes the port, or an empty string.

@@ -7,9 +7,12 @@
 #include "app/render/api_settings.h"
 #include "app/render/listing.h"
 #include "app/versions/pairs.h"
+#include "base/encoding.h"
 #include "base/json_fields.h"
+#include "compose/https_label.h"
 #include "compose/interpolation.h"
 #include "compose/merge.h"
+#include "compose/secret_references.h"
 #include "compose/stack.h"
 #include "docker/labels.h"
 
@@ -111,6 +114,10 @@ std::vector<SecretVariable> take_secret_variables(Json& document) {
       const Json& secret = document.at("secrets").at(text_at(each, "source"));
       variables.push_back({name, text_at(each, "variable"), text_at(secret, "name")});
     }
+    const std::string password = compose::secret_of_variable(
+        text_at(object_at(object_at(service, "deploy"), "labels"), compose::kPasswordLabel));
+    if (document["secrets"].contains(password))
+      variables.push_back({name, "", text_at(document["secrets"][password], "name")});
   }
   return variables;
 }
@@ -182,12 +189,20 @@ void mark_restarts(Composition& composition, const Restarts& restarts) {
   }
 }
 
-std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values) {
+std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values,
+                                  const std::string& bucket) {
   Json document = checked_json(rendering.compose);
   for (const SecretVariable& each : rendering.variables) {
     if (!document["services"].contains(each.service)) continue;  // it is spared
     std::string text = values.at(each.secret);
     text.erase(text.find_last_not_of("\r\n") + 1);  // as the shell does with $(cat FILE)
+    if (each.name.empty()) {
+      // A salt that stays the same for one value leaves the routes alone in other deploys.
+      const std::string salt = short_hash(bucket + "/" + each.secret);
+      document["services"][each.service]["deploy"]["labels"][compose::kPasswordLabel] =
+          text.empty() ? "" : salt + ":" + hex_encode(hmac_sha256(salt, text));
+      continue;
+    }
     Json value = compose::escape_templates(std::move(text));
     compose::escape_dollars(value);
     Json& environment = document["services"][each.service]["environment"];

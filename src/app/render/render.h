@@ -22,10 +22,10 @@ struct NewSecret {
   std::string part = {};
 };
 
-// A variable whose value is a secret.
+// A variable whose value is a secret, or a host's password.
 struct SecretVariable {
   std::string service;
-  std::string name;
+  std::string name;    // empty for a password
   std::string secret;  // its name in Docker
 };
 
@@ -63,7 +63,9 @@ Result<Rendering, AppProblem> render(const std::string& app, const std::string& 
                                      const Scales& scales, const SecretVersions& secret_versions,
                                      const ServiceAdditions& additions = {});
 
-// Returns Rendering::compose with the secret variables. `values` are by the secrets' names in Docker.
-std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values);
+// Returns Rendering::compose with the secret variables, and the hashes of the hosts' passwords. `values` are by the
+// secrets' names in Docker. `bucket` is the cluster's, and gives each cluster other salts.
+std::string with_secret_variables(const Rendering& rendering, const std::map<std::string, std::string>& values,
+                                  const std::string& bucket = {});
 
 }  // namespace terrace::inline app

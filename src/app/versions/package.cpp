@@ -60,6 +60,7 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
   for (const std::string& each : project.translations) package.translations.push_back(printable(each));
   package.builds = std::move(project.builds);
   package.https_proxies = std::move(project.https_proxies);
+  package.passwords = std::move(project.passwords);
   return package;
 }
 

@@ -22,7 +22,8 @@ struct AppPackage {
   std::set<std::string> harmless;                        // these three are as in compose::Project
   std::vector<std::string> translations;
   compose::Builds builds;
-  std::set<std::string> https_proxies;  // as in compose::Project
+  std::set<std::string> https_proxies;  // these two are as in compose::Project
+  std::set<std::string> passwords;
 };
 
 // `variables` are the platform's, such as TERRACE_CLUSTER.

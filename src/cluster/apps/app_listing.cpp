@@ -88,7 +88,7 @@ struct WebPort {
   auto rank() const { return std::tuple(published == 0, published != 80, target != 80, published); }
 };
 
-// The load balancer sends plain HTTP. Behind a proxy that does HTTPS itself, a port of `expose` counts, too.
+// The load balancer sends plain HTTP. A port of `expose` counts, too, and so does one for 127.0.0.1.
 std::vector<WebPort> web_ports(const app::AppPackage& package) {
   constexpr int kSearchPort = 9200, kTlsPort = 8443;
   std::vector<WebPort> ports;
@@ -97,8 +97,7 @@ std::vector<WebPort> web_ports(const app::AppPackage& package) {
     for (const app::AppPort& port : service.ports) {
       if (port.protocol == "tcp") ports.push_back({name, port.published, port.target});
     }
-    for (const int port : package.https_proxies.empty() ? std::set<int>() : service.exposed)
-      ports.push_back({name, 0, port});
+    for (const int port : service.exposed) ports.push_back({name, 0, port});
   }
   std::erase_if(ports, [](const WebPort& each) {
     return each.target == 0 || each.target == kSearchPort || each.target == kTlsPort ||

@@ -27,13 +27,16 @@ Result<KnownApp> read_known(Apps& apps, const std::string& name) {
 // Only a candidate's answer depends on the other candidate, and it holds without that, too.
 Result<Candidates> read_candidates(Apps& apps, const AppFolder& folder) {
   const std::string own = folder.folder_name(), &given = folder.given_name();
-  Candidates candidates{folder.origin(apps.variables(own)), {}, {own}};
+  TRY(checked(folder.check_input(apps.variables(own))));
+  Candidates candidates{
+      folder.origin(apps.variables(own)), {}, {own}, folder.default_files(), folder.is_linked_worktree()};
   if (candidates.project.name != own) candidates.stated.name = candidates.project.name;
   if (!given.empty() && given != own && given != candidates.stated.name) return candidates;
   for (KnownApp* each : {&candidates.stated, &candidates.of_folder}) {
     Result<KnownApp> known = read_known(apps, each->name);
     if (known.ok() || given.empty()) *each = TRY(std::move(known));
     if (each->record) each->record = folder.completed(*each->record);
+    each->is_of_sibling = each->record && folder.is_in_other_worktree(each->record->path);
   }
   return candidates;
 }
@@ -76,9 +79,11 @@ Result<Error> stop_for(Apps& apps, const AppFolder& folder, const Candidates& ca
 
 Result<std::optional<ProjectOrigin>> AppName::record_over(const DesiredApp& present) const {
   Candidates now = candidates;
-  const KnownApp app = known_from(name, present);
+  KnownApp app = known_from(name, present);
   for (KnownApp* each : {&now.stated, &now.of_folder}) {
-    if (each->name == name && app.state == KnownApp::kDeployed) *each = app;
+    if (each->name != name || app.state != KnownApp::kDeployed) continue;
+    app.is_of_sibling = each->is_of_sibling && app.record && app.record->path == each->record->path;
+    *each = app;
   }
   const AppChoice choice = choose_application(now);
   const Chosen* chosen = std::get_if<Chosen>(&choice);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "app/admission/admission.h"
+#include "app/public_hosts.h"
 #include "app/render/description.h"
 #include "app/volumes/digests.h"
 #include "app/volumes/image_volumes.h"
@@ -113,6 +114,7 @@ class DeployChecks {
         warn(each.summary + ". " + each.detail);
     }
     TRY(check_lost_listing());
+    TRY(check_private_hosts());
     for (const auto& [name, warning] : app::separate_copies_warnings(app_.name, next, scales_)) warn(warning);
     warn_of_volumes();
     TRY(check_stored_secrets());
@@ -132,6 +134,16 @@ class DeployChecks {
                   fmt::format("{} would lose its role and its confinement. Run \"terrace up applications\". If "
                               "it is no longer listed, deploy it from the cluster directory.",
                               app_.name));
+  }
+
+  // A swarm leader of 0.4.0 would serve none of them.
+  Status<> check_private_hosts() const {
+    for (const auto& [name, service] : app::read_services(composition_)) {
+      if (plan_.has_old_leader() && app::is_private(service.labels))
+        return refuse(fmt::format("The cluster's agents can't keep {} private", name),
+                      "They are those of 0.4.0. Finish the upgrade, and deploy again.");
+    }
+    return {};
   }
 
   void warn(std::string text) { plan_.warn(apps_.reporter, std::move(text)); }
@@ -256,7 +268,10 @@ Result<DeployPlan> read_deploy(Apps& apps, const AppFolder& folder) {
   plan.choice = TRY(choose_name(apps, folder));
   const std::string name = plan.app.name = plan.choice.name;
   if (app::check_app_name(name).ok()) TRY(refresh_deploy(apps, plan));
-  Result<LocalApp, AppProblem> local = folder.read(name, apps.variables(name), TRY(earlier_mounts(apps, plan)));
+  const std::string& reported = plan.report.container_network;
+  Result<LocalApp, AppProblem> local = folder.read(
+      name, apps.variables(name), reported.empty() ? apps.cluster.values.text("container_network") : reported,
+      TRY(earlier_mounts(apps, plan)));
   if (!local.ok() && plan.choice.unless_equal) return Failure{*plan.choice.unless_equal};
   plan.app = TRY(checked(std::move(local)));
   TRY(inherit_image_mounts(apps, plan));

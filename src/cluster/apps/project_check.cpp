@@ -53,7 +53,9 @@ Status<AppProblem> check_as_listed(LocalApp& app, const Values* values) {
 }  // namespace
 
 Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variables& variables, const Values* values) {
-  LocalApp app = TRY(folder.read(folder.new_name(variables), variables));
+  TRY(folder.check_input(variables));
+  LocalApp app = TRY(
+      folder.read(folder.new_name(variables), variables, values == nullptr ? "" : values->text("container_network")));
   const Scales none;
   app::AdmissionFacts facts{.scales = &none};
   for (const auto& [name, build] : app.package.builds.services) facts.built.insert(name);

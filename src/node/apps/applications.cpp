@@ -16,6 +16,7 @@ Applications::Applications(const Parts& parts)
       log_(parts.log),
       etcd_(parts.etcd),
       endpoint_(client_endpoint(parts.settings.address)),
+      container_network_(parts.settings.containers),
       tasks_(parts.loop),
       stacks_(parts.store, parts.watch, parts.clock),
       desired_(parts.store, parts.client, parts.clock, *parts.activity, parts.settings.cluster, parts.log),
@@ -253,6 +254,7 @@ AppsReport Applications::report() const {
   if (!routes_id_.empty()) report.lagging_proxies = proxies().lagging;
   warn_of_crash_loops(report, clock_.wall());
   report.domain = stacks_.settings().https.domain;
+  report.container_network = container_network_;
   report.more_domains = stacks_.settings().https.more_domains;
   add_unreadable(report);
   if (has_records_ && stacks_.was_read()) deployer_.add_to(report);

@@ -95,6 +95,7 @@ class Applications {
   Log& log_;
   EtcdClient& etcd_;
   std::string endpoint_;
+  std::string container_network_;
   TaskGroup tasks_;
   StackSettingsCache stacks_;
   DesiredState desired_;

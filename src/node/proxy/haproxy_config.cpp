@@ -106,6 +106,25 @@ constexpr const char* kProxyPath =
     "  use_backend host.{backend} if {{ req.hdr(host),field(1,:),lower -m str {host} }} "
     "{{ path,concat(/) -m beg {path}/ }}\n";
 
+// The program behind it may resolve "..", also after it has decoded the path once or twice, or takes \ for a slash.
+// An invalid escape, a NUL or an overlong form of UTF-8 may hide one. Some programs take these headers for the path.
+constexpr const char* kProxyPathRules = R"(  http-request deny deny_status 400 unless { path,url_dec -m found }
+  http-request deny deny_status 400 if { path -m reg -i %(25)*(00|c0|c1|e0%(25)*80|u[0-9a-f]{4}) }
+  http-request deny deny_status 400 if { path,url_dec -m reg -i '([/\\]|%(25)*(2f|5c))(\.|%(25)*2e){2,}([^a-z0-9_.-]|$)' }
+  http-request del-header x-original-url
+  http-request del-header x-rewrite-url
+)";
+
+// The load balancer appends the address that it has seen. req.hdr() would let an open quote hide that comma.
+constexpr const char* kProxyAllowed = "  acl allowed \"req.fhdr(x-forwarded-for),word(-1,', ')\" -m ip {}\n";
+constexpr const char* kProxyAllowRule = "  http-request deny unless allowed { req.fhdr_cnt(x-forwarded-for) eq 1 }\n";
+
+// Any user's name will do. The program does not get the password.
+constexpr const char* kProxyPassword = R"(  http-after-response set-header X-Robots-Tag "noindex, nofollow"
+  http-request auth realm {realm} unless {{ http_auth_pass,hmac(sha256,{salt}),hex,lower -m str {hash} }}
+  http-request del-header authorization
+)";
+
 // A Host header can't name the backend of a path, because it is cut at its first colon.
 std::string backend_name(std::string route_name) {
   std::ranges::replace(route_name, '/', ':');
@@ -122,9 +141,22 @@ std::string proxy_word(const std::string& text) {
   return word.empty() ? "\\x20" : word;
 }
 
+std::string guard_text(const std::string& app, const RouteGuard& guard) {
+  if (guard == RouteGuard()) return "  http-request deny\n";
+  std::string text;
+  for (const std::string& block : guard.allow) text += fmt::format(kProxyAllowed, block);
+  if (!guard.allow.empty()) text += kProxyAllowRule;
+  if (const std::vector<std::string> parts = split(guard.password, ':'); parts.size() == 2)
+    text += fmt::format(kProxyPassword, fmt::arg("realm", app), fmt::arg("salt", base64_encode(parts[0])),
+                        fmt::arg("hash", parts[1]));
+  return text;
+}
+
 std::string backend_text(const std::string& name, const Route& route) {
   if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
   std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
+  if (name != compose::host_part(name)) text += kProxyPathRules;
+  if (route.guard) text += guard_text(route.app, *route.guard);
   if (route.maintenance)
     text += fmt::format(kProxyMaintenance,
                         proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));

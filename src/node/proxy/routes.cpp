@@ -5,6 +5,7 @@
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "compose/https_label.h"
 #include "records/apps.h"
 
@@ -34,16 +35,37 @@ Route route_in(const nlohmann::json& document) {
   return route;
 }
 
+RouteGuard guard_in(const nlohmann::json& document) {
+  const auto part = [&](const char* key) {
+    return document.contains(key) ? std::optional(text_at(document, key)) : std::nullopt;
+  };
+  return guard_of(part("password"), part("allow"));
+}
+
+// A proxy of 0.4.0 does not read "private", and so serves none of those routes.
+const char* part_for(const std::string& name, const Route& route) {
+  if (route.guard) return "private";
+  return route.redirect.empty() && compose::is_host_name(name) ? "hosts" : "more";
+}
+
 }  // namespace
+
+RouteGuard guard_of(const std::optional<std::string>& password, const std::optional<std::string>& allow) {
+  static const RE2 kSaltedHash("[0-9a-f]{12}:[0-9a-f]{64}");
+  RouteGuard guard{password.value_or(""), compose::parse_allow_label(allow.value_or("")).value_or({})};
+  const bool is_valid = (!password || RE2::FullMatch(*password, kSaltedHash)) && (!allow || !guard.allow.empty());
+  return is_valid ? guard : RouteGuard();
+}
 
 std::string routes_text(const Routes& routes) {
   nlohmann::json document{{"version", 1}, {"hosts", nlohmann::json::object()}};
   for (const auto& [name, route] : routes) {
-    // Older proxies read only "hosts".
-    nlohmann::json& entry = document[route.redirect.empty() && compose::is_host_name(name) ? "hosts" : "more"][name];
+    nlohmann::json& entry = document[part_for(name, route)][name];
     entry = {{"app", route.app}, {"ports", route.ports}};
     if (!route.redirect.empty()) entry["redirect"] = route.redirect;
     if (route.timeout > 0) entry["timeout"] = route.timeout;
+    if (route.guard && !route.guard->password.empty()) entry["password"] = route.guard->password;
+    if (route.guard && !route.guard->allow.empty()) entry["allow"] = joined(route.guard->allow, ",");
     if (route.maintenance) document["maintenance"][route.app] = *route.maintenance;
   }
   return json_text(document);
@@ -59,10 +81,11 @@ Result<Routes> parse_routes(const std::string& text) {
     if (!document.contains("hosts") || !document["hosts"].is_object())
       throw std::invalid_argument("\"hosts\" is missing");
     Routes routes;
-    for (const char* part : {"hosts", "more"}) {
-      for (const auto& [name, route] : object_at(document, part).items()) {
+    for (const std::string part : {"hosts", "more", "private"}) {
+      for (const auto& [name, route] : object_at(document, part.c_str()).items()) {
         if (!compose::is_route_name(name)) throw std::invalid_argument("a host has an invalid name");
         routes[name] = route_in(route);
+        if (part == "private") routes[name].guard = guard_in(route);
       }
     }
     const nlohmann::json& pages = object_at(document, "maintenance");

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "app/node_services.h"
 #include "base/result.h"
@@ -14,12 +15,22 @@ namespace terrace::node {
 
 inline constexpr const char* kRoutesKey = "terrace/routes";
 
+// Who may use a private route. A request must pass both parts. With neither, none passes.
+struct RouteGuard {
+  std::string password = {};            // "SALT:HASH", where the hash is an HMAC with SHA-256, in hex
+  std::vector<std::string> allow = {};  // CIDR blocks
+  bool operator==(const RouteGuard&) const = default;
+};
+// Takes the texts of the two labels. If one of them is invalid, nobody passes.
+RouteGuard guard_of(const std::optional<std::string>& password, const std::optional<std::string>& allow);
+
 struct Route {
   std::string app;
   std::map<std::string, int> ports;             // by service; there are two while a deploy renames one
   std::string redirect = {};                    // the host to which all requests are sent instead
   uint64_t timeout = 0;                         // in seconds; 0 for the default
   std::optional<std::string> maintenance = {};  // while it is on: Maintenance::page
+  std::optional<RouteGuard> guard = {};
   bool operator==(const Route&) const = default;
 };
 using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"

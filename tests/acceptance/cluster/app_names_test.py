@@ -1,6 +1,7 @@
 """Which application a deploy changes, with real folders and remotes. cluster/AppChoice has 5,000 sequences without
 them. TERRACE_LIVES=FIRST-LAST chooses other seeds."""
 
+import base64
 import contextlib
 import dataclasses
 import json
@@ -10,14 +11,19 @@ import random
 import re
 import shlex
 import subprocess
+import sys
 import tempfile
 import unittest
 from typing import Any
 
 import cluster
+import missing
 import mock_buildx
 import world
 from reports import BUCKET
+
+sys.path.append(str(world.ROOT / "tools" / "agree"))
+from compose import readers  # noqa: E402
 
 WANTED = "etcd/apps/wanted/"
 
@@ -115,6 +121,69 @@ class Names(unittest.TestCase):
             with self.subTest(seed=seed):
                 self.setUp()
                 self.play(seed)
+
+    def write_worktrees(self, name: str) -> list[pathlib.Path]:
+        """Returns one project in two worktrees of a repository that has several."""
+        folder = self.home / "mono/services/api"
+        folder.mkdir(parents=True)
+        web = {"image": "shop:${TAG:-1}"}
+        (folder / "compose.yaml").write_text(json.dumps({"services": {"web": web}} | ({"name": name} if name else {})))
+        (folder / "more.yaml").write_text(json.dumps({"services": {"web": {"command": "staging"}}}))
+        (folder / "more.env").write_text("TAG=staging\n")
+        git = ["git", "-C", self.home / "mono", "-c", "user.name=a", "-c", "user.email=a@example.com"]
+        for words in "init --template=", "remote add origin a:acme/mono", "add .", "commit -m a", "worktree add ../pr":
+            subprocess.run([*git, *words.split()], check=True, capture_output=True)
+        return [folder, self.home / "pr/services/api"]
+
+    def play_variants(self, seed: int, program: pathlib.Path) -> None:
+        """The judge is Compose: what it takes for another project, or reads otherwise, replaces nothing silently."""
+        dice, owners = random.Random(seed), {}
+        folders = self.write_worktrees(["", "${STACK:-api}", "api${SUFFIX}"][seed % 3])
+        shells = {"COMPOSE_PROJECT_NAME": "pr", "STACK": "beta", "SUFFIX": "-2", "TAG": "7", "OTHER": "a"}
+        shells |= {"COMPOSE_FILE": "compose.yaml:more.yaml", "COMPOSE_ENV_FILES": "more.env"}
+        for _ in range(8):
+            folder, shell = (
+                dice.choice([folders[0], *folders]),
+                dict(dice.sample(list(shells.items()), dice.randint(0, 2))),
+            )
+            files = dice.choice(
+                [[], [], ["-f=compose.yaml"], ["-f=compose.yaml", "-f=more.yaml"], ["--env-file=more.env"]]
+            )
+            flags = dice.choice([[], [], ["-shell-env"], ["-no-shell-env"]])
+            command = [program, *files, "config", "--format=json"]
+            used = {"HOME": str(self.home)} | ({} if flags == ["-no-shell-env"] else shell)
+            project = json.loads(subprocess.check_output(command, cwd=folder, env=used, stderr=subprocess.DEVNULL))
+            web, before, outer = project["services"]["web"], self.requests(), self.terrace.environment
+            self.terrace.environment = outer | shell
+            said = self.terrace("apps", "deploy", "-detach", *files, *flags, str(folder), expect=None)
+            self.terrace.environment = outer
+            changed = {name: request for name, request in self.requests().items() if request != before.get(name)}
+            if not changed:
+                self.assertRegex(said, "Your shell sets|can't tell whether|name needs", (shell, files, flags))
+                self.assertFalse(flags and "Your shell" in said or "OTHER" in said, said)
+                continue
+            ((name, request),) = changed.items()
+            self.assertEqual(name, project["name"], said)
+            key = f"etcd/apps/versions/{name}/{request['version']}.json"
+            stored = json.load(self.s3.get_object(Bucket=BUCKET, Key=key)["Body"])["files"]["compose.yaml"]
+            self.assertEqual(json.loads(base64.b64decode(stored))["services"]["web"]["image"], web["image"], said)
+            variant = folder, web.get("command"), "--env-file=more.env" in files or "COMPOSE_ENV_FILES" in used
+            self.assertEqual(owners.setdefault(name, variant), variant, said)
+
+    def test_no_shell_file_or_worktree_replaces_another_variant(self) -> None:
+        if isinstance(program := readers.find_compose(), str):
+            missing.report("the variants of a project", program)
+            return
+        first, last = map(int, os.environ.get("TERRACE_LIVES", "1-5").split("-"))
+        for seed in range(first, last + 1):
+            with self.subTest(seed=seed):
+                self.setUp()
+                self.play_variants(seed, program)
+
+    def test_another_worktree_stops_once(self) -> None:
+        main, linked = map(str, self.write_worktrees(""))
+        self.assertEqual([self.deploy(main), self.deploy(linked)], ["api", ""])
+        self.assertEqual([self.deploy(*each) for each in (self.answers[0], [main], [linked])], ["api"] * 3)
 
     def test_without_a_remote_another_path_passes_only_with_equal_files(self) -> None:
         bakery, dentist = (Project(self.home / each / "wiki") for each in ("bakery", "dentist"))

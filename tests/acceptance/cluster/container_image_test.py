@@ -103,7 +103,9 @@ class ContainerImage(unittest.TestCase):
         (project / "compose.yaml").write_text("services: {web: {build: .}}")
         # The emulator has no registry. So the build stops itself, once Docker has run it with the project's files.
         (project / "Dockerfile").write_text("FROM scratch\nCOPY compose.yaml /\nCOPY the-missing-file /\n")
-        _, errors = self.terrace("apps", "deploy", "-platform=linux/amd64", str(project), expect=1)
+        self.environment["COMPOSE_PROJECT_NAME"] = "staging"
+        self.assertIn("COMPOSE_PROJECT_NAME", self.terrace("apps", "check", str(project), expect=1)[1])
+        _, errors = self.terrace("apps", "deploy", "-no-shell-env", "-platform=linux/amd64", str(project), expect=1)
         self.assertRegex(errors, r'"/the-missing-file":? not found')  # The colon depends on Docker's version.
 
     def test_it_has_the_operators_credentials_and_agent(self) -> None:

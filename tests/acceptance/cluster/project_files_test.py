@@ -239,11 +239,11 @@ class Options(InRepository):
         web = {"image": "a", "platform": "linux/amd64", "ports": ["80:8080", "127.0.0.1:5432:5432"]}
         self.write({"compose.yaml": {"services": {"web": web, "db": {"image": "a", "platform": "linux/amd64"}}}})
         result = self.check()
-        (harmless,) = result["harmless"]
-        loopback, proxy = (each for each in result["warnings"] if each != harmless)
-        self.assertRegex(loopback, "5432.*VPC")
+        platform, loopback = sorted(result["harmless"])
+        (proxy,) = (each for each in result["warnings"] if each not in (platform, loopback))
+        self.assertIn("does not publish port 5432", loopback)
         self.assertIn('terrace.https: "HOST:8080"', proxy)
-        self.assertEqual(self.run_check().stderr.splitlines()[-1], "shop can be deployed, with 2 warnings.")
+        self.assertEqual(self.run_check().stderr.splitlines()[-1], "shop can be deployed, with 1 warning.")
 
     def test_a_secret_of_a_build_is_not_stored_and_an_unused_build_needs_no_variable(self):
         built = {"build": {"context": ".", "secrets": ["npm"]}}

@@ -102,7 +102,7 @@ TEST(ListedApps, AnOrdinaryApplicationIsAccepted) {
       R"({"image": "1.dkr.ecr.eu-west-1.amazonaws.com/harbor/shop:1", "cap_drop": ["ALL"], "tmpfs": ["/t"],
           "security_opt": ["no-new-privileges:true"],
           "ports": ["80:80", "53:53/udp", "81", {"target": 1, "published": 82, "mode": "host"}], "configs": ["c"],
-          "volumes": ["/cache", "d:/d", "s:/s"], "logging": {"driver": "local"}, "networks": ["back"],
+          "volumes": ["/cache", "d:/d", "s:/s"], "logging": {"driver": "local"}, "networks": ["back", "default"],
           "hostname": "web-{{.Task.Slot}}.example.com",
           "deploy": {"labels": {"terrace.https": "example.com:80"}}})",
       R"({"volumes": {"d": {}, "s": {"labels": {"terrace.shared": "True"}}}, "configs": {"c": {"content": "a"}},

@@ -111,14 +111,13 @@ TEST(AppsPackage, TranslatesForSwarmMode) {
          R"([{"type": "tmpfs", "target": "/a"},
       {"type": "tmpfs", "target": "/b", "read_only": true, "tmpfs": {"size": 1024}},
       {"type": "tmpfs", "target": "/dev/shm", "tmpfs": {"size": 1048576}}])");
-  expect(
-      web_service_with("ports: [{target: 80, published: 8000-8001}, '127.0.0.1:53:53/udp', '[::1]:53:53/udp', 2379]"),
-      "ports", R"(["8000:80", "8001:80", "53:53/udp", "2379"])");
+  expect(web_service_with("ports: [{target: 80, published: 8000-8001}, '0.0.0.0:53:53/udp', '[::]:53:53/udp', 2379]"),
+         "ports", R"(["8000:80", "8001:80", "53:53/udp", "2379"])");
   expect(web_service_with("ports: ['8022:22', '2379:2379/udp']"), "ports", R"(["8022:22", "2379:2379/udp"])");
   expect(web_service_with("entrypoint: [], command: sh -c 'a b'"), "entrypoint", R"(["sh", "-c", "a b"])");
   expect(web_service_with("environment: {A: '{{x}}', B: '{{.Task.Slot}}'}"), "environment",
          R"({"A": "{{\"{{\"}}x}}", "B": "{{.Task.Slot}}"})");
-  expect(web_service_with("security_opt: ['label:disable', no-new-privileges, seccomp=a.json]"), "security_opt",
+  expect(web_service_with("security_opt: ['label:disable', no-new-privileges, label=nested]"), "security_opt",
          R"(["label:disable", "no-new-privileges"])");
   expect(web_service_with("network_mode: host"), "networks", R"(["host"])");
   expect(web_service_with("restart: 'on-failure:3', scale: 2, mem_limit: 1g"), "deploy",
@@ -140,8 +139,7 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_service_with("env_file: [{path: ../x.env, required: false}]"), "web runs without ../x.env"},
       {web_service_with("deploy: {mode: global, restart_policy: {condition: none}}"), "is not restarted"},
       {web_service_with("command: a && b"), "only up to the first shell operator"},
-      {web_service_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "opens a port for 80 to the whole VPC"},
-      {web_service_with("ports: ['127.0.0.1:81:80']"), "opens port 81 to the whole VPC"},
+      {web_service_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "does not publish port 80"},
       {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"),
        "while no node has that disk: data, web-b-cf3d17."},
       {web_service_with("volumes: [/b], deploy: {mode: global}"), "not backed up"},
@@ -150,7 +148,7 @@ TEST(AppsPackage, WarnsOfWhatChanges) {
       {web_service_with("tmpfs: '/a:uid=1'"), "without the tmpfs option uid=1"},
       {web_service_with("volumes: [{type: bind, source: /a, target: /b, bind: {recursive: readonly}}]"),
        "without recursive"},
-      {web_service_with("security_opt: [seccomp=a.json]"), "without the security_opt seccomp=a.json"},
+      {web_service_with("security_opt: [label=nested]"), "without the security_opt label=nested"},
       {web_service_with("networks: [p]", "networks: {p: {external: true}}"), "must define it, with name: p."},
       {web_service_with("", "networks: {p: {name: proxy}}"), "The network p is not created"},
       {web_service_with("deploy: {placement: {constraints: [node.labels.disk == ssd]}}"), "web waits for a node with"},
@@ -175,7 +173,7 @@ TEST(AppsPackage, RefusesThePortsOfNodesHoweverTheyAreWritten) {
                                        {9977, "tcp"},
                                        {9978, "tcp"}}) {
     for (const char* form :
-         {"'{0}:80/{1}'", "'0{0}:80/{2}'", "'127.0.0.1:{0}:80/{1}'", "'[::]:{0}:80/{1}'", "'{3}-{0}:80-81/{1}'",
+         {"'{0}:80/{1}'", "'0{0}:80/{2}'", "'0.0.0.0:{0}:80/{1}'", "'[::]:{0}:80/{1}'", "'{3}-{0}:80-81/{1}'",
           "'{3}-{0}:80/{1}'", "'${{P:-{0}}}:80/{1}'", "{{target: 80, published: {0}, protocol: {1}}}",
           "{{target: 80, published: '{3}-{0}', protocol: {2}, mode: host}}"}) {
       const std::string entry = fmt::format(fmt::runtime(form), port, protocol, ascii_upper(protocol), port - 1);

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "base/text.h"
+
 namespace terrace::cluster::app_choice_test {
 
 struct Checkout {
@@ -16,13 +18,28 @@ struct Checkout {
   std::string remote = {};
   std::string stated = {};
   std::string host = "example.com";
+  NamedFiles files = {};
+  bool is_linked = false;  // a worktree. Those of one remote belong to the checkout under /ada
 
   ProjectOrigin origin() const {
     ProjectOrigin project{stated, parent + "/" + folder, remote};
     project.folders = {{folder_key(project, remote.empty() ? "" : host + "/" + remote), 0}};
+    project.files = files;
     return project;
   }
-  std::string text() const { return fmt::format("{}/{} remote={} name={}", parent, folder, remote, stated); }
+  bool shares_repository_with(const Checkout& other) const {
+    const auto is_adas = [](const Checkout& each) { return each.is_linked || each.parent == "/ada"; };
+    return is_adas(*this) && is_adas(other) && !remote.empty() && remote == other.remote &&
+           origin().path != other.origin().path;
+  }
+  // The folder has compose.yaml and .env, and no override file.
+  std::string read_files() const {
+    return fmt::format("{} {}", files.compose.empty() ? "compose.yaml" : joined(files.compose),
+                       files.env.empty() ? ".env" : joined(files.env));
+  }
+  std::string text() const {
+    return fmt::format("{}/{} remote={} name={} {}", parent, folder, remote, stated, read_files());
+  }
 };
 
 class NamesWorld {
@@ -37,16 +54,18 @@ class NamesWorld {
   }
 
   void deploy(const Checkout& checkout, const std::string& name, bool is_named) {
-    apps_[name] = {name, KnownApp::kDeployed, next_record(candidates(checkout), known(name), is_named)};
+    apps_[name] = {name, KnownApp::kDeployed, next_record(candidates(checkout), known(name, checkout), is_named)};
     take(checkout, name, is_named);
   }
-  // It keeps the members that it does not know.
+  // It keeps the folders, which it does not know. It has never seen a record with files.
   void deploy_as_0_3(const Checkout& checkout, const std::string& name) {
     ProjectOrigin record = checkout.origin();
     record.folders = known(name).record.value_or(ProjectOrigin()).folders;
+    record.files.reset();
     apps_[name] = {name, KnownApp::kDeployed, record};
     owners_[name] = checkout;
     folders_[name].insert(checkout.folder);
+    paths_[name].insert(checkout.origin().path);
   }
   void deploy_as_0_2(const std::string& name) {
     if (!is_deployed(name)) apps_[name] = {name, KnownApp::kDeployed};
@@ -59,6 +78,10 @@ class NamesWorld {
   bool may_replace(const Checkout& checkout, const std::string& name) const {
     if (!owners_.contains(name)) return checkout.folder == name && (checkout.stated.empty() || checkout.stated == name);
     const Checkout& owner = owners_.at(name);
+    const bool is_other_worktree = (checkout.is_linked || checkout.shares_repository_with(owner)) &&
+                                   !paths_.at(name).contains(checkout.origin().path);
+    if (apps_.at(name).record.value().files && (owner.read_files() != checkout.read_files() || is_other_worktree))
+      return false;
     return is_same_project(owner, checkout, name) &&
            ((owner.stated.empty() && checkout.stated.empty()) || folders_.at(name).contains(checkout.folder));
   }
@@ -75,30 +98,45 @@ class NamesWorld {
       folders_[name].clear();
     owners_[name] = checkout;
     folders_[name].insert(checkout.folder);
+    paths_[name].insert(checkout.origin().path);
   }
 
   KnownApp known(const std::string& name) const { return apps_.contains(name) ? apps_.at(name) : KnownApp{name}; }
+  KnownApp known(const std::string& name, const Checkout& checkout) const {
+    KnownApp app = known(name);
+    app.is_of_sibling = owners_.contains(name) && checkout.shares_repository_with(owners_.at(name));
+    return app;
+  }
   Candidates candidates(const Checkout& checkout) const {
-    return {checkout.origin(), known(checkout.stated == checkout.folder ? "" : checkout.stated),
-            known(checkout.folder)};
+    return {checkout.origin(),
+            known(checkout.stated == checkout.folder ? "" : checkout.stated, checkout),
+            known(checkout.folder, checkout),
+            {{"compose.yaml"}, {".env"}},
+            checkout.is_linked};
   }
 
   std::map<std::string, KnownApp> apps_;
   std::map<std::string, Checkout> owners_;
   std::map<std::string, std::set<std::string>> folders_;  // from which the owner's project has deployed it
+  std::map<std::string, std::set<std::string>> paths_;    // and any project
 };
 
 class Sequence {
  public:
   explicit Sequence(unsigned seed) : dice_(seed) {
-    for (int i = 0; i < 4; ++i)
-      checkouts_.push_back(
-          {pick({"/ada", "/bob", "/ci"}), any_name(), pick({"", "acme/shop", "acme/shop", "acme/wiki"})});
+    for (int i = 0; i < 4; ++i) {
+      Checkout& added = checkouts_.emplace_back(Checkout{pick({"/ada", "/bob", "/ci", "/tree", "/twig"}), any_name(),
+                                                         pick({"", "acme/shop", "acme/shop", "acme/wiki"})});
+      added.is_linked = added.parent.starts_with("/t");
+    }
   }
 
   void step() {
     Checkout checkout = checkouts_.at(dice_() % checkouts_.size());
-    checkout.stated = pick({"", "shop", "shop", "staging"});  // as with -f and -env-file
+    checkout.stated = pick({"", "shop", "shop", "staging"});  // as with -f, -env-file and -shell-env
+    const std::vector<NamedFiles> variants = {
+        {}, {{"compose.yaml"}}, {{}, {".env"}}, {{"compose.yaml", "staging.yaml"}}, {{}, {"staging.env"}}};
+    if (dice_() % 2 == 0) checkout.files = variants.at(dice_() % variants.size());
     const unsigned kind = dice_() % 10;
     log += fmt::format("{}: {}\n", kind, checkout.text());
     if (kind == 0) return world_.deploy_as_0_2(checkout.folder);
@@ -190,6 +228,26 @@ TEST(AppChoice, ARepositoryOfTheSameNameElsewhereStopsUntilEachHasAnswered) {
     world.deploy(each, "site", true);
   }
   EXPECT_EQ(world.choice(second), "site");
+}
+
+TEST(AppChoice, OtherFilesStopEachTimeAndAWorktreeOnce) {
+  NamesWorld world;
+  const Checkout main{"/ada", "api", "acme/api"}, runner{"/ci", "api", "acme/api"};
+  const Checkout linked{.parent = "/tree", .folder = "api", .remote = "acme/api", .is_linked = true};
+  const Checkout staging{.parent = "/ada", .folder = "api", .remote = "acme/api", .files = {{}, {"staging.env"}}};
+  world.deploy_as_0_3(main, "api");
+  EXPECT_EQ(world.choice(staging), "api") << "it has no record of files yet";
+  world.deploy(main, "api", false);
+  EXPECT_EQ(world.choice(linked), "");
+  world.deploy(linked, "api", true);
+  for (const Checkout& each : {main, linked, runner, linked, main}) {
+    ASSERT_EQ(world.choice(each), "api") << each.text();
+    world.deploy(each, "api", false);
+  }
+  for (const Checkout& each : {staging, main}) {
+    EXPECT_EQ(world.choice(each), "");
+    world.deploy(each, "api", true);
+  }
 }
 
 TEST(AppChoice, AListingNeverOverrulesARecord) {

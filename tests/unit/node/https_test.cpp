@@ -6,6 +6,7 @@
 #include "app/admission/admission.h"
 #include "app/public_hosts.h"
 #include "app/versions/package.h"
+#include "base/encoding.h"
 #include "base/json_fields.h"
 #include "compose/https_label.h"
 #include "node/apps/tasks/public_services.h"
@@ -135,6 +136,49 @@ TEST(Https, TheOlderApplicationKeepsAHostAndARenamedServiceSharesIt) {
                    docker_service("shop", "app", "example.com:3", 3)})));
   EXPECT_EQ(routes, (Routes{{"example.com", {"shop", {{"app", 3}, {"web", 2}}}}}));
   EXPECT_EQ(*parse_routes(routes_text(routes)), routes);
+}
+
+// Returns the routes after the swarm leader has deployed web with these labels.
+Routes routes_with(const std::string& labels, const std::string& password = "swordfish\n") {
+  const AppPackage package =
+      public_web("a.example.com:80", in_web(R"({"deploy": {"labels": )" + labels + "}}")).value();
+  const Rendering rendering = render("shop", "v", package.composition, {}, {{"team", "1"}}).value();
+  std::map<std::string, std::string> values;
+  for (const NewSecret& each : rendering.secrets) values[each.name] = password;
+  const std::string stack = with_secret_variables(rendering, values, "bucket");
+  EXPECT_THAT(stack, testing::Not(HasSubstr("swordfish")));
+  Json service = docker_service("shop", "web", "", 1);
+  service["Spec"]["Labels"].update(Json::parse(stack)["services"]["web"]["deploy"]["labels"]);
+  return parse_routes(routes_text(routes_of(parse_services(Json::array({service}))))).value();
+}
+
+TEST(Https, APrivateRouteHasOnlyASaltedHashAndIsHiddenFromOlderAgents) {
+  const std::string both = R"({"terrace.https.password": "secret://team", "terrace.https.allow": "192.0.2.1 ::1/128"})";
+  const Routes routes = routes_with(both);
+  const RouteGuard guard = routes.at("a.example.com").guard.value();
+  const std::string salt = guard.password.substr(0, guard.password.find(':'));
+  EXPECT_EQ(guard, (RouteGuard{salt + ":" + hex_encode(hmac_sha256(salt, "swordfish")), {"192.0.2.1", "::1/128"}}));
+  EXPECT_EQ(routes_with(both, "\n").at("a.example.com").guard, RouteGuard()) << "an empty password admits nobody";
+  EXPECT_FALSE(routes_with(R"({"terrace.https.password": "", "terrace.https.allow": " "})").at("a.example.com").guard);
+  // Those of 0.4.0 read these two parts, and give the whole label to this parser.
+  const Json stored = Json::parse(routes_text(routes));
+  EXPECT_TRUE(stored.at("hosts").empty() && !stored.contains("more"));
+  const AppPackage package = public_web("a.example.com:80", in_web(R"({"deploy": {"labels": )" + both + "}}")).value();
+  EXPECT_FALSE(
+      compose::parse_https_label(read_services(package.composition).at("web").labels.at("terrace.https")).ok());
+}
+
+TEST(Https, AGuardThatCannotBeReadAdmitsNobody) {
+  const std::string hash = std::string(12, 'a') + ":" + std::string(64, 'b');
+  EXPECT_EQ(guard_of(hash, "10.0.0.0/8"), (RouteGuard{hash, {"10.0.0.0/8"}}));
+  for (const std::string text : {"", "secret://team", "10.0.0.0/33", "10.0.0.0/8 }", "10.0.0.0/", "a:b\n"}) {
+    EXPECT_EQ(guard_of(text, "10.0.0.0/8"), RouteGuard()) << text;
+    EXPECT_EQ(guard_of(hash, text), RouteGuard()) << text;
+  }
+  Json closed = docker_service("shop", "web", "private,example.com:1", 1);
+  const Routes renamed =
+      routes_of(parse_services(Json::array({closed, docker_service("shop", "app", "example.com:1", 2)})));
+  EXPECT_EQ(renamed.at("example.com").guard, RouteGuard());
 }
 
 TEST(Https, NamesFromEtcdStayTextInTheConfiguration) {

@@ -44,7 +44,10 @@ def settings(value: Any, key: str = "") -> Any:
 
 
 def ports(service: Document) -> Iterator[tuple[int, int, str, str]]:
+    """Yields those that other machines can reach."""
     for port in service.get("ports", []):
+        if isinstance(port, dict) and port.get("host_ip") == "127.0.0.1":
+            continue
         if isinstance(port, str):
             numbers, _, protocol = port.partition("/")
             published, _, target = numbers.rpartition(":")
@@ -124,7 +127,7 @@ def build_meaning(build: Document) -> Document:
     return dict(settings({key: build.get(key) for key in ("context", "dockerfile", "target")}), args=arguments)
 
 
-def service_meaning(service: Document, is_awaited: bool, configs: Document) -> Document:
+def service_meaning(service: Document, is_awaited: bool, configs: Document, internal: set[str]) -> Document:
     found: Document = settings({key: service.get(key) for key in [*PLAIN, "stop_grace_period", "healthcheck"]})
     if found.get("healthcheck", {}).get("disable"):
         found["healthcheck"].pop("test", None)
@@ -141,7 +144,9 @@ def service_meaning(service: Document, is_awaited: bool, configs: Document) -> D
         "labels": service.get("labels", {}),
         "sysctls": service.get("sysctls", {}),
         "extra_hosts": sorted({each.replace("=", ":", 1) for each in hosts}),
-        "ports": [] if "host" in networks(service) else sorted(set(ports(service))),
+        "ports": []
+        if "host" in networks(service) or internal >= networks(service).keys()
+        else sorted(set(ports(service))),
         "mounts": mounts(service),
         "configs": grants(service, "configs", "/", configs),
         "secrets": grants(service, "secrets", "/run/secrets", {}),
@@ -177,7 +182,10 @@ def meaning(document: Document, project: str) -> Document:
     configs = {
         key: resource_meaning("configs", key, each, project) for key, each in document.get("configs", {}).items()
     }
-    services = {name: service_meaning(each, name in awaited, configs) for name, each in document["services"].items()}
+    internal = {key for key, each in document.get("networks", {}).items() if each and each.get("internal")}
+    services = {
+        name: service_meaning(each, name in awaited, configs, internal) for name, each in document["services"].items()
+    }
     found = {"services": services}
     for service in services.values():
         used = {

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <charconv>
 #include "app/render/description.h"
+#include "app/render/masking.h"
 #include "app/versions/defaults.h"
 #include "app/volumes/digests.h"
 #include "base/age.h"
@@ -26,6 +27,8 @@ using cluster::LocalApp;
 // The flags that say how a folder is read.
 struct FolderFlags {
   cluster::FolderOptions options;
+  bool takes_shell = false;
+  bool ignores_shell = false;
 
   void add_to(Flags& flags) {
     flags.text("name", &options.name, "NAME",
@@ -39,6 +42,10 @@ struct FolderFlags {
         "set", &options.assignments, "NAME=VALUE",
         "Set a variable of the Compose file, or override one of .env. The value is plain text, and not for secrets. "
         "Can be repeated.");
+    flags.boolean("shell-env", &takes_shell,
+                  "Use the shell's variables, as docker compose does, except for AWS_*. Without this or -no-shell-env, "
+                  "the command stops if they would change the project.");
+    flags.boolean("no-shell-env", &ignores_shell, "Ignore the shell's variables.");
     flags.list("upload", &options.uploads, "MOUNTED",
                "Ship this mounted path, even if git ignores it, it is outside of the project, or it was a volume. Its "
                "files are not encrypted. Can be repeated.");
@@ -48,6 +55,10 @@ struct FolderFlags {
     return clean_path(Flags::placed_path(rest.empty() ? "." : rest[0]));
   }
   Result<cluster::AppFolder, AppProblem> open(const cluster::Host& host, Processes& processes, const Arguments& rest) {
+    if (takes_shell && ignores_shell)
+      return Failure{AppProblem{"-shell-env and -no-shell-env exclude each other", "Remove one of them."}};
+    if (takes_shell || ignores_shell)
+      options.shell = takes_shell ? cluster::ShellUse::kTaken : cluster::ShellUse::kIgnored;
     options.path = path_in(rest);
     options.origin = path_in({});
     return cluster::AppFolder::open(host, processes, options);
@@ -101,8 +112,15 @@ Variables variables_without_aws(const cluster::Values* values, const std::string
                                  values->region, kNoBucket);
 }
 
-nlohmann::json checked_stack(const LocalApp& app) {
-  return app::describe_version(app::with_own_names(app.name, app.package.composition));
+// Returns the stack, and the definitions of the builds.
+std::pair<nlohmann::json, nlohmann::json> masked_project(const LocalApp& app) {
+  nlohmann::json stack = app::describe_version(app::with_own_names(app.name, app.package.composition));
+  nlohmann::json builds{{"builds", nlohmann::json::object()}};
+  for (const auto& [service, build] : app.package.builds.services) {
+    if (!build.problem) builds["builds"][service] = build.definition;
+  }
+  app::mask_passwords({&stack, &builds}, app.package.passwords);
+  return {std::move(stack), std::move(builds["builds"])};
 }
 
 std::vector<std::string> stored_secrets(const LocalApp& app) {
@@ -117,10 +135,7 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
     for (const auto& each : app.error().more) errors.push_back({{"summary", each.summary}, {"detail", each.detail}});
     return {{"valid", false}, {"error", errors[0]}, {"errors", errors}};
   }
-  nlohmann::json builds = nlohmann::json::object();
-  for (const auto& [service, build] : app->package.builds.services) {
-    if (!build.problem) builds[service] = build.definition;
-  }
+  const auto [stack, builds] = masked_project(*app);
   return {{"valid", true},
           {"name", app->name},
           {"version", app->version},
@@ -131,7 +146,7 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"translations", app->package.translations},
           {"builds", builds},
           {"pull_policies", app::pull_policies(app->package.files)},
-          {"stack", checked_stack(*app)}};
+          {"stack", stack}};
 }
 
 int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
@@ -145,7 +160,7 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
   context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
   if (!app->secrets.empty())
     context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
-  context.print(yaml_text(checked_stack(*app)));
+  context.print(yaml_text(masked_project(*app).first));
   cluster::report_remarks(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
@@ -158,10 +173,11 @@ int print_check(Context& context, cluster::Reporter& reporter, const Result<Loca
 Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bool json) {
   if (!plan.running_name.empty() && !plan.running)
     return Failure{action_failed("Reading version " + plan.running_name, "it is missing or damaged in the bucket")};
-  const nlohmann::json before = plan.running ? app::describe_version(plan.running->composition) : nlohmann::json();
-  const nlohmann::json next = app::describe_version(plan.app.package.composition);
+  nlohmann::json before = plan.running ? app::describe_version(plan.running->composition) : nlohmann::json();
+  nlohmann::json next = app::describe_version(plan.app.package.composition);
   const bool has_changes =
       before != next || !plan.changed_secrets.empty() || !plan.builds.empty() || !plan.new_digests.empty();
+  app::mask_passwords({&before, &next}, plan.app.package.passwords);
   if (json) {
     const nlohmann::json result{
         {"name", plan.app.name},
@@ -228,7 +244,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   bool json = false;
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
-              "values of secrets. Lists all errors, and exits with 1 if a deploy would refuse its files. It needs no "
+              "values of secrets and passwords. Lists all errors, and exits with 1 if a deploy would refuse its files. "
+              "It needs no "
               "cluster and no credentials, so the TERRACE_ variables may have placeholders. Outside the cluster "
               "directory, a rule that depends on cluster.tfvars is only a warning.");
   folder.add_to(flags);

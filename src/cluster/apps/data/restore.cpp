@@ -12,6 +12,7 @@
 #include "app/backups/backup_keys.h"
 #include "app/backups/restore_scope.h"
 #include "app/backups/restored_copies.h"
+#include "app/public_hosts.h"
 #include "app/volumes/copies.h"
 #include "base/age.h"
 #include "base/encoding.h"
@@ -363,6 +364,7 @@ class Restore {
       reporter.say(options_.skips_backup ? "Their present data is lost." : "Their present data is backed up first.");
     if (!options_.scope.is_whole()) reporter.say("All other data stays as it is, and may be newer.");
     show_secrets();
+    if (target_ != backup_.app) warn_of_open_hosts();
     Question question{"Restore", fmt::format("Do you really want to restore {}?", target_)};
     if (target_ != backup_.app && !copied_secrets_.empty()) {
       const std::string copied =
@@ -394,6 +396,17 @@ class Restore {
         return refuse(fmt::format("No service of {} mounts {}", target_, part), "First deploy a version that does.");
     }
     return {};
+  }
+
+  void warn_of_open_hosts() const {
+    for (const auto& [name, service] : app::read_services(composition_)) {
+      const std::vector<compose::PublicHost> hosts = app::hosts_in(service.labels);
+      if (hosts.empty() || app::is_private(service.labels)) continue;
+      apps_.reporter.caution(fmt::format(
+          "{} will be open to everybody, with the data of {}. To make it private, first deploy {} with the label {}: "
+          "\"secret://KEY\" or {} on {}.",
+          hosts.front().name, backup_.app, target_, compose::kPasswordLabel, compose::kAllowLabel, name));
+    }
   }
 
   void show_secrets() const {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "compose/files.h"
 #include "compose/project.h"
 
@@ -154,6 +155,59 @@ AppChoice choose_of_two(const ProjectOrigin& project, const KnownApp& stated, co
   return Chosen{stated.name};
 }
 
+AppChoice choose_by_place(const Candidates& candidates) {
+  const ProjectOrigin& project = candidates.project;
+  if (!candidates.stated.name.empty()) return choose_of_two(project, candidates.stated, candidates.of_folder);
+  const Match match = match_of(candidates.of_folder, project);
+  if (match == Match::kNoApp || match == Match::kNoRecord || match == Match::kSame)
+    return Chosen{candidates.of_folder.name};
+  return doubt_of(candidates.of_folder, candidates.stated, project);
+}
+
+// Returns whether the recorded command would read the same files as this one.
+bool has_same_files(const Candidates& candidates, const NamedFiles& recorded) {
+  const auto as_read = [&](NamedFiles files) {
+    if (files.compose.empty()) files.compose = candidates.default_files.compose;
+    if (files.env.empty()) files.env = candidates.default_files.env;
+    return files;
+  };
+  return as_read(recorded) == as_read(candidates.project.files.value_or(NamedFiles()));
+}
+
+std::string flags_text(const NamedFiles& files) {
+  std::vector<std::string> flags;
+  for (const std::string& each : files.compose) flags.push_back("-f " + each);
+  for (const std::string& each : files.env) flags.push_back("-env-file " + each);
+  return flags.empty() ? "neither -f nor -env-file" : joined(flags, " ");
+}
+
+// One project can have variants, such as for staging. Returns why this may be another one, or an empty string.
+std::string other_variant(const Candidates& candidates, const KnownApp& app) {
+  if (app.state != KnownApp::kDeployed || !app.record || !app.record->files) return {};
+  const ProjectOrigin &record = *app.record, &project = candidates.project;
+  if (!has_same_files(candidates, *record.files))
+    return fmt::format("{} was deployed with {}, and this deploy has {}.", app.name, flags_text(*record.files),
+                       flags_text(project.files.value_or(NamedFiles())));
+  if ((candidates.is_linked || app.is_of_sibling) && record.path != project.path &&
+      !record.worktrees.contains(project.path))
+    return fmt::format("{} was deployed from {}, and this is another worktree, {}.", app.name, record.path,
+                       project.path);
+  return {};
+}
+
+void keep_variant(const Candidates& candidates, const KnownApp& app, ProjectOrigin& next) {
+  if (candidates.is_linked || app.is_of_sibling) next.worktrees = {next.path};
+  if (!app.record) return;
+  const ProjectOrigin& record = *app.record;
+  if (record.files && !has_same_files(candidates, *record.files)) return;
+  if (record.files) next.files = record.files;  // on another machine, they may differ from the default
+  if (!is_same_place(record, next) && !app.is_of_sibling) return;
+  if (app.is_of_sibling) next.worktrees.insert(record.path);
+  for (const std::string& each : record.worktrees) {
+    if (next.worktrees.size() < kMaxRecordedFolders) next.worktrees.insert(each);
+  }
+}
+
 }  // namespace
 
 // A folder such as deploy/ has the same name in a preview. Then the name of the checkout tells the two apart.
@@ -167,17 +221,19 @@ std::string folder_key(const ProjectOrigin& project, const std::string& remote) 
 }
 
 AppChoice choose_application(const Candidates& candidates) {
-  const auto& [project, stated, of_folder] = candidates;
-  if (!stated.name.empty()) return choose_of_two(project, stated, of_folder);
-  const Match match = match_of(of_folder, project);
-  if (match == Match::kNoApp || match == Match::kNoRecord || match == Match::kSame) return Chosen{of_folder.name};
-  return doubt_of(of_folder, stated, project);
+  AppChoice choice = choose_by_place(candidates);
+  const Chosen* chosen = std::get_if<Chosen>(&choice);
+  if (chosen == nullptr) return choice;
+  const KnownApp& app = chosen->name == candidates.of_folder.name ? candidates.of_folder : candidates.stated;
+  const std::string reason = other_variant(candidates, app);
+  return reason.empty() ? choice : Ambiguous{app.name, "", reason};
 }
 
 ProjectOrigin next_record(const Candidates& candidates, const KnownApp& app, bool is_named) {
   const ProjectOrigin& project = candidates.project;
   const std::string& folder = key_of(project);
   ProjectOrigin next = project;
+  keep_variant(candidates, app, next);
   // The other clones of a repository keep their answers. Another project's deploy ends them.
   const Match match = match_of(app, project);
   const bool is_clone = match == Match::kSame || match == Match::kOtherFolder || match == Match::kOtherRemote;
@@ -193,7 +249,7 @@ ProjectOrigin next_record(const Candidates& candidates, const KnownApp& app, boo
   if (!is_named) return next;
   // A single deploy to the other candidate is no answer. It makes the next deploy without -name stop.
   const KnownApp& rival = app.name == candidates.of_folder.name ? candidates.stated : candidates.of_folder;
-  const AppChoice plain = choose_application(candidates);
+  const AppChoice plain = choose_by_place(candidates);
   const bool is_detour = std::holds_alternative<Chosen>(plain) && std::get<Chosen>(plain).name == rival.name &&
                          rival.state == KnownApp::kDeployed;
   next.folders[folder] = rank_of(rival, project) + (is_detour ? 0 : 1);

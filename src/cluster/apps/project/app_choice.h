@@ -20,12 +20,15 @@ struct KnownApp {
   std::string name = {};
   State state = kAbsent;
   std::optional<ProjectOrigin> record = {};
+  bool is_of_sibling = false;  // the record's path is in another worktree of the project's repository
 };
 
 struct Candidates {
   ProjectOrigin project;  // with its one folder
   KnownApp stated;        // has no name if the project states none, or its folder's
   KnownApp of_folder;
+  NamedFiles default_files = {};  // that are read in place of an empty list
+  bool is_linked = false;         // the project is in a linked worktree
 };
 
 struct Chosen {

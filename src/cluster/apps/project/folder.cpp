@@ -6,6 +6,7 @@
 #include <set>
 #include "base/encoding.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "cluster/apps/project/app_choice.h"
 #include "cluster/apps/project/project_files.h"
 #include "cluster/directory/secret_files.h"
@@ -123,6 +124,7 @@ std::string AppFolder::folder_name() const {
 }
 
 Variables AppFolder::with_assignments(Variables variables) const {
+  if (options_.shell == ShellUse::kTaken) variables.merge(shell_variables(host_.environment));
   for (const std::string& each : options_.assignments)
     variables[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
   return variables;
@@ -137,18 +139,75 @@ FolderReader AppFolder::reader() const {
   return reader;
 }
 
-std::string AppFolder::stated_name(const Variables& variables) const {
+Result<std::string, AppProblem> AppFolder::stated_name(const Variables& variables) const {
   FolderReader files = reader();
-  return compose::app_name_of(compose::stated_name(std::bind_front(&FolderReader::read, &files),
-                                                   with_assignments(variables), {options_.files, options_.env_files}));
+  return compose::stated_name(std::bind_front(&FolderReader::read, &files), with_assignments(variables),
+                              {options_.files, options_.env_files});
+}
+
+compose::ProjectInput AppFolder::read_input(const Variables& variables) const {
+  FolderReader files = reader();
+  const std::string name = new_name(variables);
+  compose::ProjectInput input =
+      compose::read_input(name, std::bind_front(&FolderReader::read, &files), with_assignments(variables),
+                          {options_.files, options_.env_files}, host_.environment);
+  input.meaning = nlohmann::json::array({name, std::move(input.meaning)});
+  return input;
+}
+
+Status<AppProblem> AppFolder::check_input(const Variables& variables) const {
+  const auto read_with = [&](Variables taken) {
+    taken.insert(variables.begin(), variables.end());
+    return read_input(taken);
+  };
+  const std::vector<std::string> names = options_.shell == ShellUse::kUnstated
+                                             ? changing_variables(host_.environment, read_with)
+                                             : std::vector<std::string>();
+  if (!names.empty())
+    return Failure{AppProblem{fmt::format("Your shell sets {}, which would change the project", joined(names)),
+                              "docker compose uses the shell's variables, and terrace does so only if you ask. To use "
+                              "them, add -shell-env. To ignore them, add -no-shell-env."}};
+  if (given_name().empty()) TRY(stated_name(variables));
+  return {};
+}
+
+// COMPOSE_FILE in .env is the content of a file, and does not count.
+NamedFiles AppFolder::named_files() const {
+  Variables given = with_assignments({});
+  const auto inside = [&](std::vector<std::string> paths, const std::string& listed, char separator) {
+    if (paths.empty() && !listed.empty()) paths = split(listed, separator);
+    std::vector<std::string> kept;
+    for (const std::string& each : paths) {
+      const fs::path file = clean_path(join_path(path(), each));
+      if (!each.empty() && *file.lexically_relative(tree_->root()).begin() != "..")
+        kept.push_back(to_utf8(file.lexically_relative(project_directory()).string()));
+    }
+    return kept;
+  };
+  const std::string separator = given["COMPOSE_PATH_SEPARATOR"] + ":";
+  return {inside(options_.files, given["COMPOSE_FILE"], separator[0]),
+          inside(options_.env_files, given["COMPOSE_ENV_FILES"], ',')};
+}
+
+NamedFiles AppFolder::default_files() const {
+  FolderReader files(host_.files, project_directory().string());
+  files.add_to_project(tree_->root());
+  return {compose::default_files(std::bind_front(&FolderReader::read, &files)), {".env"}};
+}
+
+bool AppFolder::is_in_other_worktree(const std::string& folder) const {
+  return folder.starts_with('/') && folder != project_directory() && host_.files.exists(folder) &&
+         tree_->has_sibling_at(folder);
 }
 
 ProjectOrigin AppFolder::origin(const Variables& variables) const {
   const fs::path directory = project_directory();
   const WorkTree::Remote remote = tree_->remote();
   const std::string inside = clean_path(join_path(remote.name, directory.lexically_relative(tree_->root()).string()));
-  ProjectOrigin origin{stated_name(variables), to_utf8(directory.string()), remote.name.empty() ? "" : to_utf8(inside)};
+  ProjectOrigin origin{stated_name(variables).value_or(""), to_utf8(directory.string()),
+                       remote.name.empty() ? "" : to_utf8(inside)};
   origin.folders = {{folder_key(origin, to_utf8(remote.address)), 0}};
+  origin.files = named_files();
   return origin;
 }
 
@@ -179,11 +238,12 @@ std::string AppFolder::command_with_name(const std::string& name) const {
 
 std::string AppFolder::new_name(const Variables& variables) const {
   if (!given_name().empty()) return given_name();
-  const std::string stated = stated_name(variables);
+  const std::string stated = stated_name(variables).value_or("");
   return stated.empty() ? folder_name() : stated;
 }
 
 Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Variables& variables,
+                                             const std::string& container_network,
                                              compose::EarlierMounts earlier) const {
   TRY(check_name(name));
   FolderReader files = reader();
@@ -194,7 +254,8 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
                          name + " reads", "Remove it from the project's files.");
     return files.read(file);
   };
-  const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier)};
+  const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier),
+                                        container_network};
   app::AppPackage package = TRY(app::package_application(name, read, with_assignments(variables), options));
   for (const auto& [variable, value] : with_assignments({}))
     std::erase(package.warnings, variable + " in .env is not used.");
@@ -204,11 +265,6 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
       package.warnings.push_back(compose::unfilled_reference_warning("The secret " + key));
   }
   TRY(check_build_secrets(package.builds, path(), host_));
-  for (const char* variable : {"COMPOSE_FILE", "COMPOSE_PROFILES", "COMPOSE_ENV_FILES", "COMPOSE_PROJECT_NAME"}) {
-    if (host_.has_variable(variable))
-      package.warnings.push_back(
-          fmt::format("{} from your shell is ignored. Set it in the file .env instead.", variable));
-  }
   const std::string version = version_of(package.files);
   return LocalApp{name, version, std::move(package), std::move(secrets)};
 }

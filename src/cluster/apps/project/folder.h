@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 #include "app/versions/package.h"
+#include "cluster/apps/project/shell_variables.h"
 #include "cluster/apps/project/work_tree.h"
 #include "cluster/host.h"
 
@@ -24,6 +25,7 @@ struct FolderOptions {
   std::string origin;                    // where the command was started
   std::string name;                      // may be empty
   std::vector<std::string> assignments;  // NAME=VALUE
+  ShellUse shell = ShellUse::kUnstated;
   // These paths start at the folder, or else at the origin.
   std::vector<std::string> files;
   std::vector<std::string> env_files;
@@ -42,10 +44,17 @@ class AppFolder {
   const std::string& given_name() const { return options_.name; }
   // Returns the name of the first Compose file's folder, as an application's name.
   std::string folder_name() const;
+  // Fails if the shell would change the project and no flag says how to go on, or if the project's name is incomplete.
+  // The methods below take that for granted.
+  Status<AppProblem> check_input(const Variables& variables) const;
   // Its name is an application's name, too. Its only folder is its own.
   ProjectOrigin origin(const Variables& variables) const;
   // A record of 0.3.0 has only the end of its remote. Adds the rest, if its folder is on this machine.
   ProjectOrigin completed(ProjectOrigin record) const;
+  // Returns the files that a deploy of its folder reads without -f and -env-file.
+  NamedFiles default_files() const;
+  bool is_linked_worktree() const { return tree_->is_linked(); }
+  bool is_in_other_worktree(const std::string& folder) const;
   // Returns the deploy that was typed, with -name. An error shows no value of -set, so that is left to fill in.
   std::string command_with_name(const std::string& name) const;
   // Returns the name that the project gets in a cluster that does not have it.
@@ -53,14 +62,17 @@ class AppFolder {
 
   // Makes every check that needs no cluster.
   Result<LocalApp, AppProblem> read(const std::string& name, const Variables& variables,
-                                    compose::EarlierMounts earlier = {}) const;
+                                    const std::string& container_network, compose::EarlierMounts earlier = {}) const;
 
  private:
   AppFolder(const Host& host, Processes& processes, FolderOptions options);
   std::filesystem::path project_directory() const;
+  // Adds those of -set, and those of the shell if they are taken.
   Variables with_assignments(Variables variables) const;
   FolderReader reader() const;
-  std::string stated_name(const Variables& variables) const;
+  Result<std::string, AppProblem> stated_name(const Variables& variables) const;
+  compose::ProjectInput read_input(const Variables& variables) const;
+  NamedFiles named_files() const;
 
   const Host& host_;
   FolderOptions options_;  // all paths start at the folder

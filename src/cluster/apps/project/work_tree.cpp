@@ -77,6 +77,24 @@ WorkTree::Remote WorkTree::remote() const {
   return {name, host + "/" + path};
 }
 
+fs::path WorkTree::git_folder(const std::string& option) const {
+  std::error_code error;
+  // Only a linked worktree or a submodule has a file there.
+  if (!fs::is_regular_file(root_ / ".git", error)) return fs::canonical(root_ / ".git", error);
+  const Output found = git(root_, {"rev-parse", option});
+  return found.has_succeeded ? fs::canonical(root_ / trim(found.text), error) : fs::path();
+}
+
+bool WorkTree::is_linked() const {
+  return git_folder("--git-dir") != git_folder("--git-common-dir");
+}
+
+bool WorkTree::has_sibling_at(const fs::path& folder) const {
+  const WorkTree other(loop_, processes_, folder);
+  const fs::path common = git_folder("--git-common-dir");
+  return other.root_ != root_ && !common.empty() && other.git_folder("--git-common-dir") == common;
+}
+
 WorkTree::Listing WorkTree::list(const fs::path& holder, const fs::path& path) {
   fs::path top = top_of(holder, root_);
   const bool has_repository = !top.empty();

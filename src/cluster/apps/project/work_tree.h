@@ -29,6 +29,11 @@ class WorkTree {
   // The same for another folder.
   Remote remote_at(const std::filesystem::path& folder) const { return WorkTree(loop_, processes_, folder).remote(); }
 
+  // Returns whether `git worktree add` has made it.
+  bool is_linked() const;
+  // Returns whether a folder is in another worktree of its repository.
+  bool has_sibling_at(const std::filesystem::path& folder) const;
+
   // The paths of files, links and nested repositories. nullopt stands for all that there is.
   using Listing = std::optional<std::set<std::string>>;
   // Returns what git does not ignore at or below `path`. `holder` is its parent, or a nested repository's top itself.
@@ -43,6 +48,8 @@ class WorkTree {
     std::string error = {};
   };
   Output git(const std::filesystem::path& top, const std::vector<std::string>& arguments) const;
+  // Returns the folder that `git rev-parse` prints for an option, or an empty path without a repository.
+  std::filesystem::path git_folder(const std::string& option) const;
 
   Loop& loop_;
   Processes& processes_;

@@ -14,7 +14,7 @@ namespace {
 constexpr const char* kStacks = "stacks";
 
 Result<AppPackage, AppProblem> read_stack(const std::string& checkout, const std::string& name, FolderReader& reader,
-                                          const Variables& variables) {
+                                          const Variables& variables, const std::string& container_network) {
   namespace fs = std::filesystem;
   std::error_code error;
   const fs::path folder = fs::canonical(fs::path(checkout) / kStacks / name, error);
@@ -22,14 +22,15 @@ Result<AppPackage, AppProblem> read_stack(const std::string& checkout, const std
   if (relative.empty() || *relative.begin() == "..")
     return Failure{
         AppProblem{"It is a symbolic link to a folder outside the repository", "Commit the files themselves."}};
-  return package_application(
-      name, [&reader](const std::string& path) { return reader.read(path); }, variables);
+  return package_application(name, [&reader](const std::string& path) { return reader.read(path); }, variables,
+                             {.container_network = container_network});
 }
 
 }  // namespace
 
 RepositoryView read_repository(FileSystem& files, const std::string& folder,
-                               const std::function<Variables(const std::string& app)>& variables) {
+                               const std::function<Variables(const std::string& app)>& variables,
+                               const std::string& container_network) {
   RepositoryView view;
   view.exists = files.exists(folder);
   const std::string stacks = join_path(folder, kStacks);
@@ -38,7 +39,8 @@ RepositoryView read_repository(FileSystem& files, const std::string& folder,
   for (const DirectoryEntry& each : *entries) {
     if (!each.is_directory || each.name.starts_with('.')) continue;
     FolderReader reader(files, join_path(stacks, each.name));
-    const Result<AppPackage, AppProblem> package = read_stack(folder, each.name, reader, variables(each.name));
+    const Result<AppPackage, AppProblem> package =
+        read_stack(folder, each.name, reader, variables(each.name), container_network);
     if (package.ok()) {
       view.applications[each.name] = package->files;
       view.revisions[each.name] = version_of(reader.taken());

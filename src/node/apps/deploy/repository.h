@@ -23,7 +23,8 @@ struct RepositoryView {
 
 // Reads the checkout. `folder` is the symbolic link to its current version.
 RepositoryView read_repository(FileSystem& files, const std::string& folder,
-                               const std::function<Variables(const std::string& app)>& variables);
+                               const std::function<Variables(const std::string& app)>& variables,
+                               const std::string& container_network = {});
 
 // One change of the desired state that makes the cluster follow the repository.
 struct RepositoryChange {

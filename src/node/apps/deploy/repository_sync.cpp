@@ -25,7 +25,8 @@ Task<Status<>> RepositorySync::reconcile() {
   synced_ = now;
   release_ = release;
   const RepositoryView view = read_repository(
-      files_, checkout_, [this](const std::string& app) { return platform_variables(settings_, stacks_.find(app)); });
+      files_, checkout_, [this](const std::string& app) { return platform_variables(settings_, stacks_.find(app)); },
+      settings_.containers);
   problems_ = view.problems;
   const std::vector<RepositoryChange> changes =
       changes_of(view, desired_.apps(), now - leader_since_ >= kCheckoutLag, &problems_);

@@ -92,7 +92,7 @@ Task<Status<DeploymentError>> AppDeployment::fill_in_variables(std::string app, 
     if (!value.ok()) co_return Failure{value.error()};
     values[each.name] = std::move(*value);
   }
-  if (!values.empty()) rendering.compose = with_secret_variables(rendering, values);
+  if (!values.empty()) rendering.compose = with_secret_variables(rendering, values, parts_.settings.bucket);
   co_return Status<DeploymentError>();
 }
 

@@ -18,6 +18,13 @@ bool is_public(const Service& service) {
   return service.labels.contains(kDeployLabel) && service.labels.contains(compose::kHttpsLabel);
 }
 
+RouteGuard guard_in(const Labels& labels) {
+  const auto part = [&](const char* label) {
+    return labels.contains(label) ? std::optional(labels.at(label)) : std::nullopt;
+  };
+  return guard_of(part(compose::kPasswordLabel), part(compose::kAllowLabel));
+}
+
 // Returns whether a forced update would start a task on one of the nodes that stay, before it stops one.
 bool can_move(const Service& service, const std::vector<const SwarmNode*>& staying) {
   return service.is_replicated() && service.update.state != UpdateState::kPaused && restarts_unnoticed(service) &&
@@ -55,7 +62,10 @@ Routes routes_of(const std::vector<Service>& services) {
       if (!owns(host.name)) continue;
       Route& route = routes[host.name];
       route.ports[service->name] = host.port;
-      route = {app, route.ports, "", std::min(route_timeout_in(labels), kMaxRouteTimeout)};
+      // While a deploy renames a service, the host stays private if either of them is.
+      route = {app, route.ports,
+               "",  std::min(route_timeout_in(labels), kMaxRouteTimeout),
+               {},  is_private(labels) ? guard_in(labels) : route.guard};
     }
     // While a deploy turns a redirect round, the host that has tasks goes first.
     for (const std::string& host : redirects_in(labels)) {

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "app/public_hosts.h"
 #include "aws/timestamp.h"
 #include "base/duration.h"
 #include "base/text.h"
@@ -316,11 +317,8 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
     view.ports.push_back(ports_text(port));
     if (port.published != 0) view.published[port.protocol].insert(port.published);
   }
-  const std::string redirects =
-      labels.contains(compose::kHttpsLabel) ? label_text(labels, compose::kRedirectLabel) : "";
-  for (const std::string& entry : split(label_text(labels, compose::kHttpsLabel) + "," + redirects, ',')) {
-    if (!entry.empty()) view.hosts.push_back(entry.substr(0, entry.find(':')));
-  }
+  for (const compose::PublicHost& host : hosts_in(labels)) view.hosts.push_back(host.name);
+  std::ranges::copy(redirects_in(labels), std::back_inserter(view.hosts));
   view.version = label_text(labels, kVersionLabel);
   view.deploy = label_text(labels, kDeployLabel);
   view.registry_error = label_text(labels, kRegistryErrorLabel);
