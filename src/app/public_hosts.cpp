@@ -23,6 +23,18 @@ bool is_private(const Labels& labels) {
   return label_text(labels, compose::kHttpsLabel).starts_with(compose::kPrivateMark);
 }
 
+std::map<std::string, std::string> routes_in(const Composition& composition, bool are_open) {
+  std::map<std::string, std::string> routes;
+  for (const auto& [name, service] : read_services(composition)) {
+    const std::string allowed = label_text(service.labels, compose::kAllowLabel) + ",";
+    const bool lists_all =
+        allowed.find(".0/0,") != std::string::npos && !service.labels.contains(compose::kPasswordLabel);
+    if ((!is_private(service.labels) || lists_all) != are_open) continue;
+    for (const compose::PublicHost& host : hosts_in(service.labels)) routes[host.name] = name;
+  }
+  return routes;
+}
+
 std::set<std::string> host_names_in(const Labels& labels) {
   std::set<std::string> names;
   for (const compose::PublicHost& host : hosts_in(labels)) names.insert(compose::host_part(host.name));

@@ -25,12 +25,12 @@ services named
   cgroup,cgroupns_mode,credential_spec any ignored
   cpu_count,cpu_percent,cpu_period,cpu_rt_period,cpu_rt_runtime,cpu_shares any ignored
   device_cgroup_rules,devices,domainname,external_links,gpus,mac_address any ignored
-  ipc,runtime text ignored
+  ipc,runtime,userns_mode text ignored
   cpu_quota,cpuset text refused: Swarm mode can't keep that limit. Replace it with cpus, such as cpus: 0.5.
   cgroup_parent text refused: Swarm mode can't keep that group's limits. Replace it with cpus and mem_limit.
   blkio_config,storage_opt any refused: Swarm mode can't limit a task's use of the disk. Remove the setting.
   mem_swappiness,memswap_limit,pid,post_start,pre_start,pre_stop any ignored
-  userns_mode,uts,volume_driver any ignored
+  uts,volume_driver any ignored
   oom_kill_disable,privileged flag ignored
   models any refused: Nodes have no Docker Model Runner. Run the model as a service.
   provider any refused: Providers are plugins of docker compose, which nodes don't run. Name an image.

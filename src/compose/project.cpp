@@ -85,7 +85,7 @@ class ProjectReader {
   }
 
   ProjectInput read_input(const Variables& shell) {
-    ProjectInput input{{}, {kNameVariable}};
+    ProjectInput input{{}, project_.name, {kNameVariable}};
     platform_.asked = &input.asked;
     try {
       read_document();

@@ -106,6 +106,7 @@ std::vector<std::string> default_files(const FileReader& read);
 // All that variables can change in a project.
 struct ProjectInput {
   nlohmann::json meaning;       // the merged files, or the error
+  std::string name;             // of the application
   std::set<std::string> asked;  // the variables that were looked up
 };
 // A build's secret without a value gets it from `shell`.

@@ -2,28 +2,36 @@
 // proxy's address, and over plain HTTP. Only X-Forwarded-For and X-Forwarded-Proto tell of the client.
 #pragma once
 
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
-#include <vector>
+#include <string_view>
+
+#include "compose/budget.h"
 
 namespace terrace::compose {
 
-// A rule on the peer's address that the proxy passes.
+using ProxyFiles = std::map<std::string, std::string_view>;  // by their path in the container
+
+struct ProxySetting {
+  std::string proxies;  // the CIDR block that has the addresses of the cluster's proxies
+  std::set<int> ports;  // that they send requests to
+};
+
+// A rule on addresses that any client can pass, or of which that can't be told.
 struct OpenRule {
   std::string text;
-  std::set<int> ports = {};    // on which it applies; empty if the file does not tell
-  bool follows_header = true;  // it asks for the client's address, once the proxy is trusted
+  std::string file;
+  bool asks_for_peer = false;  // whatever is trusted, as Caddy's remote_ip does
 };
 
-struct ProxyFile {
-  std::vector<OpenRule> open_rules;
-  bool trusts_proxy = false;
-  bool reads_last_address = false;  // of X-Forwarded-For. The client can write the others
-  bool overwrites_scheme = false;   // for Caddy, unless it trusts the proxy
+struct ProxyFaults {
+  std::optional<OpenRule> open_rule;  // the first
+  bool drops_scheme = false;
 };
 
-// `proxies` is the CIDR block that has the proxies' addresses.
-ProxyFile read_nginx_file(const std::string& text, const std::string& proxies);
-ProxyFile read_caddyfile(const std::string& text, const std::string& proxies);
+ProxyFaults read_nginx_files(const ProxyFiles& files, const ProxySetting& setting, Budget& budget);
+ProxyFaults read_caddy_files(const ProxyFiles& files, const ProxySetting& setting, Budget& budget);
 
 }  // namespace terrace::compose

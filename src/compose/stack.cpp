@@ -172,7 +172,7 @@ void translate_to_stack(Project& project, const FileReader& read, const ProjectO
                                                        [&] { check_labels(project); },
                                                        [&] { translate_secret_variables(project); },
                                                        [&] { check_addresses(project); },
-                                                       [&] { check_access(project, options); },
+                                                       [&] { check_access(project, options, budget); },
                                                        [&] { translate_services(project, budget); },
                                                        [&] { fix_host_names(project, options); },
                                                        [&] { translate_https(project); },

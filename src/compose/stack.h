@@ -27,7 +27,7 @@ void keep_restrictions(Project& project);
 void translate_secret_variables(Project& project);
 void check_labels(Project& project);
 void check_addresses(Project& project);
-void check_access(Project& project, const ProjectOptions& options);
+void check_access(Project& project, const ProjectOptions& options, Budget& budget);
 void translate_services(Project& project, Budget& budget);
 void fix_host_names(Project& project, const ProjectOptions& options);
 void translate_https(Project& project);

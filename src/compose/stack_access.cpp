@@ -42,7 +42,8 @@ std::string open_advice(const std::string& name) {
 
 class AccessChecks {
  public:
-  AccessChecks(Project& project, std::string proxies) : project_(project), proxies_(std::move(proxies)) {
+  AccessChecks(Project& project, std::string proxies, Budget& budget)
+      : project_(project), proxies_(std::move(proxies)), budget_(budget) {
     for (const auto& [name, service] : project.document["services"].items()) {
       add_middlewares(service);
       for (const PublicHost& host : is_guarded(service) ? hosts_of(service) : std::vector<PublicHost>())
@@ -61,11 +62,7 @@ class AccessChecks {
       project_.problems.attempt([&] { check_labels_of_others(name, service); });
       project_.problems.attempt([&] { check_shared_hosts(name, hosts); });
     }
-    for (const bool is_caddy : {false, true}) {
-      const ProxyFile files = shipped_files(service, is_caddy);
-      warn_of_headers(name, files, is_caddy);
-      if (!is_meant) check_rules(name, hosts, files, is_caddy);
-    }
+    check_own_proxy(name, service, is_meant);
   }
 
  private:
@@ -84,7 +81,8 @@ class AccessChecks {
   // Of a middleware that is defined elsewhere, only the name tells.
   bool has_guard(const std::string& list) const {
     static const RE2 kGuardName(
-        "auth|sso|oidc|login|password|(?:allow|white)-?list|(?:^|[_-])(?:lan|local|internal|private|vpn)(?:$|[_-]|"
+        "auth|^secured?$|sso|oidc|login|password|(?:allow|white)-?list|(?:^|[_-])(?:lan|local|internal|private|vpn)(?:$"
+        "|[_-]|"
         "only)");
     std::set<std::string> seen;
     for (std::vector<std::string> open = split(list, ','); !open.empty();) {
@@ -102,14 +100,15 @@ class AccessChecks {
   // defines a forwardauth for others, so that counts only where a router uses it.
   std::string guard_of_other_proxy(const Json& service) const {
     static const RE2 kGuard(R"(traefik\.\w+\.middlewares\.[^.]+\.(?:(?:basic|digest)auth|ip(?:allow|white)list)\..*|)"
-                            R"(traefik\.(?:[^.]+\.)?frontend\.(?:auth|whitelist).*|)"
+                            R"(traefik\.(?:[^.]+\.)?frontend\.(?:auth|whitelist).*|swag_auth|)"
                             R"(caddy(?:_\d+)?\..*(?:basic_?auth|forward_auth|remote_ip|client_ip).*)");
-    static const RE2 kOfRouter(R"(traefik\.\w+\.routers\.[^.]+\.middlewares)");
-    static const RE2 kOfCaddy(R"(caddy(?:_\d+)?\..*)"), kMatcher(R"(\b(?:remote|client)_ip\s)");
+    static const RE2 kOfRouter(R"(traefik\.\w+\.routers\.[^.]+\.middlewares|caddy(?:_\d+)?\.import)");
+    static const RE2 kOfRule(R"(caddy(?:_\d+)?\..*|traefik\..*\.rule)");
+    static const RE2 kMatcher(R"(\b(?:remote|client)_ip\s|\bClientIP\()");
     for (const auto& [label, value] : all_labels(service)) {
       const std::string plain = ascii_lower(label);
       if (RE2::FullMatch(plain, kGuard) || (RE2::FullMatch(plain, kOfRouter) && has_guard(value)) ||
-          (RE2::FullMatch(plain, kOfCaddy) && RE2::PartialMatch(value, kMatcher)))
+          (RE2::FullMatch(plain, kOfRule) && RE2::PartialMatch(value, kMatcher)))
         return label;
     }
     return text_at(object_at(service, "environment"), "NETWORK_ACCESS") == "internal" ? "NETWORK_ACCESS" : "";
@@ -138,60 +137,48 @@ class AccessChecks {
     }
   }
 
-  // A setting in one file may hold for the others.
-  ProxyFile shipped_files(const Json& service, bool of_caddy) {
-    static const RE2 kOfCaddy("(?i)caddyfile|\\.caddy$|^/etc/caddy/");
-    static const RE2 kOfNginx(R"(^/(?:etc|usr/local)/(?:nginx|openresty|angie)/|\.conf(?:\.\w+)?$)");
-    ProxyFile all;
+  ProxyFiles shipped_files(const Json& service, const RE2& paths) const {
+    static const RE2 kUnused(R"(\.(?:bak|orig|old|example|sample|disabled)$|/(?:html|www)/)");
+    ProxyFiles files;
     for (const Json& entry : list_at(service, "configs")) {
       const std::string target = text_at(entry, "target");
       const auto config = project_.configs.find(text_at(entry, "source"));
-      if (config == project_.configs.end() || !RE2::PartialMatch(target, of_caddy ? kOfCaddy : kOfNginx)) continue;
-      const auto [known, is_new] = files_.try_emplace({config->first, of_caddy});
-      if (is_new) known->second = (of_caddy ? read_caddyfile : read_nginx_file)(config->second, proxies_);
-      for (OpenRule rule : known->second.open_rules) {
-        rule.text = fmt::format("\"{}\" in its {}", rule.text, target);
-        all.open_rules.push_back(std::move(rule));
-      }
-      all.trusts_proxy |= known->second.trusts_proxy;
-      all.reads_last_address |= known->second.reads_last_address;
-      all.overwrites_scheme |= known->second.overwrites_scheme;
+      if (config != project_.configs.end() && RE2::PartialMatch(target, paths) && !RE2::PartialMatch(target, kUnused))
+        files[target] = config->second;
     }
-    return all;
+    return files;
   }
 
-  std::string caddy_edit() const {
-    return fmt::format(
-        "In the global options of the Caddyfile, add \"trusted_proxies static {}\" and \"trusted_proxies_strict\" "
-        "under \"servers\"",
+  void check_own_proxy(const std::string& name, const Json& service, bool is_meant) {
+    static const RE2 kOfCaddy(R"((?i)caddyfile|\.caddy$|^/etc/caddy/)");
+    static const RE2 kOfNginx(R"(^/(?:etc|usr/local)/(?:nginx|openresty|angie)/|\.conf(?:\.\w+)?$)");
+    ProxySetting setting{proxies_, {}};
+    for (const PublicHost& host : hosts_of(service)) setting.ports.insert(host.port);
+    const auto report = [&](const ProxyFaults& faults, const std::string& for_scheme, const std::string& for_rule) {
+      if (faults.drops_scheme)
+        project_.warnings.push_back(
+            fmt::format("{} tells the services behind it that each request is plain HTTP, so one that enforces HTTPS "
+                        "redirects for ever. {}.",
+                        name, for_scheme));
+      if (is_meant || !faults.open_rule) return;
+      const OpenRule& rule = *faults.open_rule;
+      project_.problems.add(
+          {fmt::format("An access rule of {} would admit everybody", name),
+           fmt::format("Each request comes from the cluster's proxy, in {}, so \"{}\" in {} does not see the client. "
+                       "{}{}. {}",
+                       proxies_, rule.text, rule.file, for_rule,
+                       rule.asks_for_peer ? ". Write client_ip for remote_ip" : "", open_advice(name))});
+    };
+    report(read_nginx_files(shipped_files(service, kOfNginx), setting, budget_),
+           "Set X-Forwarded-Proto to $http_x_forwarded_proto in its proxy_set_header",
+           fmt::format("Give each server \"set_real_ip_from {}; real_ip_header X-Forwarded-For;\", and no other "
+                       "real_ip_header",
+                       proxies_));
+    const std::string trust = fmt::format(
+        "In the Caddyfile's global options, give \"servers\" both \"trusted_proxies static {}\" and "
+        "\"trusted_proxies_strict\", and no client_ip_headers",
         proxies_);
-  }
-
-  void warn_of_headers(const std::string& name, const ProxyFile& files, bool is_caddy) {
-    if (files.overwrites_scheme && !(is_caddy && files.trusts_proxy))
-      project_.warnings.push_back(fmt::format(
-          "{} tells the services behind it that each request is plain HTTP, so one that enforces HTTPS redirects for "
-          "ever. {}.",
-          name, is_caddy ? caddy_edit() : "Set X-Forwarded-Proto to $http_x_forwarded_proto in its proxy_set_header"));
-  }
-
-  void check_rules(const std::string& name, const std::vector<PublicHost>& hosts, const ProxyFile& files,
-                   bool is_caddy) const {
-    for (const OpenRule& rule : files.open_rules) {
-      const auto has_its_port = [&](const PublicHost& host) { return rule.ports.contains(host.port); };
-      if (!rule.ports.empty() && std::ranges::none_of(hosts, has_its_port)) continue;
-      if (rule.follows_header && files.trusts_proxy && files.reads_last_address) continue;
-      const std::string edit =
-          is_caddy
-              ? caddy_edit() + (rule.follows_header ? "" : ", and write client_ip for remote_ip")
-              : fmt::format("Add \"set_real_ip_from {}; real_ip_header X-Forwarded-For;\" to its server", proxies_);
-      const bool trusts_client = is_caddy && rule.follows_header && files.trusts_proxy;
-      throw AppProblem{fmt::format("An access rule of {} would admit everybody", name),
-                       fmt::format("{}, and so passes {}. {}. {}",
-                                   trusts_client ? "A client can write any address into X-Forwarded-For"
-                                                 : "Each request comes from the cluster's proxy, in " + proxies_,
-                                   rule.text, edit, open_advice(name))};
-    }
+    report(read_caddy_files(shipped_files(service, kOfCaddy), setting, budget_), trust, trust);
   }
 
   struct Middleware {
@@ -202,14 +189,15 @@ class AccessChecks {
   Project& project_;
   const std::string proxies_;
   std::map<std::string, Middleware> middlewares_;
-  std::map<std::string, std::string> private_routes_;        // their services
-  std::map<std::pair<std::string, bool>, ProxyFile> files_;  // by config, and whether Caddy reads it
+  std::map<std::string, std::string> private_routes_;  // their services
+  Budget& budget_;
 };
 
 }  // namespace
 
-void check_access(Project& project, const ProjectOptions& options) {
-  AccessChecks checks(project, options.container_network.empty() ? kUsualContainerNetwork : options.container_network);
+void check_access(Project& project, const ProjectOptions& options, Budget& budget) {
+  AccessChecks checks(project, options.container_network.empty() ? kUsualContainerNetwork : options.container_network,
+                      budget);
   for_each_service(project, std::bind_front(&AccessChecks::check, &checks));
 }
 

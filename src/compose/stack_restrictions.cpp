@@ -36,6 +36,8 @@ void check_sandbox(const Project& project, const std::string& name, Json& servic
         "Tasks run only with runc. If the image works with that, and needs no other sandbox, remove the setting.");
   if (text_at(service, "ipc") == "none")
     refuse_setting(project, name, "ipc", "none", "Each task has a /dev/shm of its own. Remove the setting.");
+  if (const std::string users = text_at(service, "userns_mode"); users.starts_with("auto") || users == "nomap")
+    refuse_setting(project, name, "userns_mode", users, "Tasks have the node's users. Replace it with \"user\".");
   for (const Json& each : list_at(service, "security_opt")) {
     if (!privileges_of(each) && !RE2::FullMatch(each.get<std::string>(), kWidens))
       refuse_setting(project, name, "security_opt", each.get<std::string>(),

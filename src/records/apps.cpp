@@ -77,6 +77,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("sharing", version.sharing);
   fields.optional("first_starts", version.first_starts);
   fields.optional("sent_secrets", version.sent_secrets);
+  fields.optional("passwords", version.passwords);
 }
 
 void describe(Fields& fields, Maintenance& maintenance) {

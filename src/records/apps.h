@@ -52,6 +52,8 @@ struct AppVersion {
   std::set<std::string> first_starts = {};                // the services that get time to fill a new volume
   std::map<std::string, VolumePaths> image_volumes = {};  // by image with its digest; an unknown one has no entry
   std::map<std::string, int64_t> looked_up = {};          // when a service got its digest, in seconds since 1970
+  // In Base64, as the files are: the texts in them that came from variables such as DB_PASSWORD. 0.4.0 stored none.
+  std::set<std::string> passwords = {};
 };
 
 inline constexpr size_t kMaxMaintenancePageBytes = 16U << 10U;  // HAProxy's response must fit into its buffer

@@ -131,6 +131,8 @@ class PublicDeploys(ReplicasCase):
         self.assertEqual(statuses("-ua:second", "-HX-Forwarded-For: 203.0.113.7"), {"403"})
         routes = self.terrace("apps", "run", "shop", "alone", "--", "cat", "/proc/net/route")
         self.assertIn("eth0", routes)
+        opening = self.terrace("apps", "deploy", "-dry-run", self.write_app("shop", public_shop.compose(9, 2)))
+        self.assertIn(f"{HOST} was private", opening)
         self.assertNotRegex(routes, r"(?m)^\w+\s+00000000\s", "it has a default route")
 
 

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "app/render/description.h"
+#include "base/encoding.h"
 #include "base/text.h"
 #include "compose/passwords.h"
 
@@ -54,6 +56,10 @@ Spans passwords_in(const std::string& name, const std::string& text) {
   static const RE2 kSetting("(?i)(" + kName + R"()["']?[ \t]*(?:=>?|:))" + kValue, RE2::Latin1);
   static const RE2 kFlag("(?i)(--" + kName + R"(|requirepass|masterauth)[ \t])" + kValue, RE2::Latin1);
   if (compose::may_be_password(name, text)) return {{0, text.size()}};
+  if (const size_t equals = text.find('='); text.starts_with("--") && equals != std::string::npos &&
+                                            text.find(' ') > equals &&
+                                            compose::may_be_password(text.substr(0, equals), text.substr(equals + 1)))
+    return {{equals + 1, text.size() - equals - 1}};
   Spans spans;
   const auto add = [&](re2::StringPiece value) { spans.emplace(value.data() - text.data(), value.size()); };
   re2::StringPiece key, value, quoted, single;
@@ -92,6 +98,8 @@ class PasswordMask {
     text = std::move(masked);
   }
 
+  bool has_masked(const std::string& password) const { return numbers_.contains(password); }
+
  private:
   // Returns the length of the longest known password that the text begins with.
   size_t known_at(std::string_view text) const {
@@ -107,9 +115,7 @@ class PasswordMask {
   std::map<std::string, size_t> numbers_;
 };
 
-}  // namespace
-
-void mask_passwords(const std::vector<Json*>& documents, const std::set<std::string>& known) {
+PasswordMask masked(const std::vector<Json*>& documents, const std::set<std::string>& known) {
   PasswordMask mask;
   for (const std::string& each : known) mask.learn(each);
   // A file may be a program, whose "token = next" must not hide that word everywhere.
@@ -119,6 +125,30 @@ void mask_passwords(const std::vector<Json*>& documents, const std::set<std::str
   };
   visit_entries(documents, learn);
   visit_entries(documents, std::bind_front(&PasswordMask::apply, &mask));
+  return mask;
+}
+
+}  // namespace
+
+void mask_passwords(const std::vector<Json*>& documents, const std::set<std::string>& known) {
+  masked(documents, known);
+}
+
+std::set<std::string> passwords_to_store(const Composition& composition, const std::set<std::string>& known) {
+  std::set<std::string> encoded;
+  if (known.empty()) return encoded;
+  Json description = describe_version(composition);
+  const PasswordMask mask = masked({&description}, known);
+  for (const std::string& each : known) {
+    if (mask.has_masked(each)) encoded.insert(base64_encode(each));
+  }
+  return encoded;
+}
+
+std::set<std::string> stored_passwords(const AppVersion& version) {
+  std::set<std::string> passwords;
+  for (const std::string& each : version.passwords) passwords.insert(base64_decode(each).value_or(""));
+  return passwords;
 }
 
 }  // namespace terrace::inline app

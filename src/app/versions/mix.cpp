@@ -180,6 +180,7 @@ class Mixer {
     if (exposed.is_object()) exposed.erase(name);
     if (from.composition.exposed.contains(source)) exposed[name] = from.composition.exposed.at(source);
     copy_choices(from.version, source, mix_.version, name);
+    mix_.version.passwords.insert(from.version.passwords.begin(), from.version.passwords.end());
   }
 
   // The entry gets another key if a service of the mix means something else by its own.

@@ -64,12 +64,11 @@ Result<Error> stop_for(Apps& apps, const AppFolder& folder, const Candidates& ca
   };
   const bool has_other = app::check_app_name(doubt.other).ok();
   const std::string other = has_other ? doubt.other : TRY(free_name(apps, doubt.name, candidates.project));
-  const std::string memory =
-      has_other
-          ? "terrace remembers the answer."
-          : fmt::format(
-                "terrace remembers the first answer. To keep the second, write \"name: {}\" into the Compose file.",
-                other);
+  const std::string memory = has_other ? "terrace remembers the answer."
+                                       : fmt::format(
+                                             "terrace remembers the first answer. To keep the second, write \"name: "
+                                             "{}\" into a Compose file that only this deploy reads.",
+                                             other);
   return Error(
       Error::kRefused, fmt::format("terrace can't tell whether this project is the application {}", doubt.name),
       fmt::format("{} Nothing was changed.\n\n{}{}{}", doubt.reason, answer(doubt.name), answer(other), memory));

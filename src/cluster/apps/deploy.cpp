@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include "app/render/masking.h"
 #include "app/volumes/replicas.h"
 #include "base/text.h"
 #include "cluster/apps/timeline.h"
@@ -133,6 +134,7 @@ Status<> check_not_half_restored(const AppsReport& all, const std::string& app, 
 Result<AppRequest> request_deploy(Apps& apps, DeployPlan& plan, const std::string& commit) {
   const LocalApp& app = plan.app;
   AppVersion version{app.package.files, "", "", app.package.sources};
+  version.passwords = app::passwords_to_store(app.package.composition, app.package.passwords);
   TRY(plan.choice.record_over(plan.desired));  // before any secret is stored
   TRY(keep_running_secrets(apps, plan));
   version.secrets = TRY(store_secrets(apps, plan));

@@ -117,6 +117,7 @@ class DeployChecks {
     TRY(check_private_hosts());
     for (const auto& [name, warning] : app::separate_copies_warnings(app_.name, next, scales_)) warn(warning);
     warn_of_volumes();
+    warn_of_opened_hosts();
     TRY(check_stored_secrets());
     TRY(find_changed_secrets());
     return check_file_secrets(apps_, plan_);
@@ -158,6 +159,14 @@ class DeployChecks {
     app::Composition next = composition_;
     next.sharing = app::choose_sharing(app_.name, next, ledger);
     return next;
+  }
+
+  void warn_of_opened_hosts() {
+    if (!plan_.running) return;
+    const std::map<std::string, std::string> closed = app::routes_in(plan_.running->composition, false);
+    for (const auto& [host, service] : app::routes_in(composition_, true)) {
+      if (closed.contains(host)) warn(host + " was private, and this deploy opens it to everybody.");
+    }
   }
 
   void warn_of_volumes() {

@@ -152,10 +152,27 @@ std::string guard_text(const std::string& app, const RouteGuard& guard) {
   return text;
 }
 
-std::string backend_text(const std::string& name, const Route& route) {
+// The same program may serve a private path, and the route above it. That one must get no other spelling of the path.
+std::string private_paths_text(const std::string& name, const Routes& routes) {
+  std::string text;
+  for (auto inner = routes.lower_bound(name + "/"); inner != routes.end() && inner->first.starts_with(name + "/");
+       ++inner) {
+    if (!inner->second.guard) continue;
+    std::string pattern;
+    for (const char each : inner->first.substr(inner->first.find('/')))
+      pattern += each == '/' ? R"((;[^/]*)?([/\\]+\.)*[/\\]+)" : each == '.' ? R"(\.)" : std::string(1, each);
+    text += fmt::format("  http-request deny deny_status 400 if {{ path,url_dec -m reg -i '^{}([^a-z0-9_.-]|$)' }}\n",
+                        pattern);
+  }
+  return text;
+}
+
+std::string backend_text(const std::string& name, const Routes& routes) {
+  const Route& route = routes.at(name);
   if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
   std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
-  if (name != compose::host_part(name)) text += kProxyPathRules;
+  const std::string private_paths = private_paths_text(name, routes);
+  if (name != compose::host_part(name) || !private_paths.empty()) text += kProxyPathRules + private_paths;
   if (route.guard) text += guard_text(route.app, *route.guard);
   if (route.maintenance)
     text += fmt::format(kProxyMaintenance,
@@ -171,7 +188,7 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   std::string servers, paths, backends;
   for (const auto& [name, route] : config.routes) {
     if (route.redirect.empty()) servers += fmt::format("{}=%[nbsrv(host.{})] ", name, backend_name(name));
-    backends += backend_text(name, route);
+    backends += backend_text(name, config.routes);
   }
   // The longer of two paths comes first.
   for (const auto& [name, route] : std::views::reverse(config.routes)) {

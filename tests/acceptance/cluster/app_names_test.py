@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 from typing import Any
 
 import cluster
@@ -138,8 +139,9 @@ class Names(unittest.TestCase):
     def play_variants(self, seed: int, program: pathlib.Path) -> None:
         """The judge is Compose: what it takes for another project, or reads otherwise, replaces nothing silently."""
         dice, owners = random.Random(seed), {}
-        folders = self.write_worktrees(["", "${STACK:-api}", "api${SUFFIX}"][seed % 3])
+        folders = self.write_worktrees(["", "${STACK:-api}", "api${SUFFIX}", "${CI_SLUG:-api}"][seed % 4])
         shells = {"COMPOSE_PROJECT_NAME": "pr", "STACK": "beta", "SUFFIX": "-2", "TAG": "7", "OTHER": "a"}
+        shells |= {"CI_SLUG": "review"}
         shells |= {"COMPOSE_FILE": "compose.yaml:more.yaml", "COMPOSE_ENV_FILES": "more.env"}
         for _ in range(8):
             folder, shell = (
@@ -179,6 +181,29 @@ class Names(unittest.TestCase):
             with self.subTest(seed=seed):
                 self.setUp()
                 self.play_variants(seed, program)
+
+    def test_a_variable_of_ci_stops_only_for_the_name(self) -> None:
+        folder = str(self.write_worktrees("${CI_SLUG:-api}")[0])
+        self.enterContext(unittest.mock.patch.dict(self.terrace.environment, CI_SLUG="review"))
+        self.assertIn("CI_SLUG", self.terrace("apps", "deploy", "-detach", folder, expect=1))
+        self.assertEqual([self.deploy("-shell-env", folder), self.deploy("-name=api", folder)], ["review", "api"])
+
+    def test_env_files_next_to_a_compose_files_folder_count_without_git(self) -> None:
+        Project(self.home / "deploy").write()
+        for name in "a.env", "b.env":
+            (self.home / name).touch()
+        words = "-f=deploy/compose.yaml", str(self.home)
+        self.assertEqual([self.deploy(f"-env-file={each}.env", *words) for each in "ab"], ["deploy", ""])
+
+    def test_a_dry_run_hides_the_running_password(self) -> None:
+        project = Project(self.home / "shop")
+        words = project.write(command="redis-cli -a ${REDIS_PASSWORD}", labels={"a": "${UNUSED_TOKEN:+b}"})
+        self.deploy("-set=REDIS_PASSWORD=first-one", "-set=UNUSED_TOKEN=third-one", *words)
+        said = self.terrace("apps", "deploy", "-dry-run", "-set=REDIS_PASSWORD=second-one", *words)
+        self.assertEqual(re.findall(r"<secret \d>|\w+-one", said), ["<secret 1>", "<secret 2>"])
+        key = f"etcd/apps/versions/shop/{self.requests()['shop']['version']}.json"
+        stored = json.load(self.s3.get_object(Bucket=BUCKET, Key=key)["Body"])
+        self.assertEqual(list(map(base64.b64decode, stored["passwords"])), [b"first-one"])
 
     def test_another_worktree_stops_once(self) -> None:
         main, linked = map(str, self.write_worktrees(""))

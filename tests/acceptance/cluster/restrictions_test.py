@@ -78,6 +78,7 @@ class Settings(CheckCase):
         others = {"traefik": {"labels": traefik | {f"{middlewares}.oauth-paths.compress": "true"}}}
         guards = [{router: each} for each in ("team", "zip,all@docker", "authelia@file", "lan-only@file")]
         guards += [{f"{middlewares}.a.ipallowlist.sourcerange": BLOCKED}, {"traefik.frontend.auth.basic": "a"}]
+        guards += [{"traefik.http.routers.a.rule": "Host(`a`) && ClientIP(`192.0.2.1`)"}, {"caddy.import": "auth"}]
         guards += [{"caddy_0.basic_auth.ada": "a"}, {"caddy.@outside": "not remote_ip 10.0.0.0/8"}]
         ours = {"terrace.https.password": "secret://a", "terrace.https.allow": BLOCKED, "terrace.https.open": "true"}
         for guard, (label, value) in zip(guards, itertools.cycle(ours.items())):
@@ -161,13 +162,27 @@ class ProxyFiles(CheckCase):
             ]
         )
         text = self.examples["nginx"].replace("location / {", "location / {\n" + "\n".join(rules))
-        return text if is_cured else re.sub(dice.choice(["set_real_ip_from", "real_ip_header"]) + " .*", "", text)
+        trust = "set_real_ip_from 10.240.0.0/13; real_ip_header X-Forwarded-For;"
+        bare = re.sub("(set_real_ip_from|real_ip_header) .*", "", text)
+        if is_cured:
+            return dice.choice([text, trust + bare, bare.replace("location / {", "location / {" + trust)])
+        return dice.choice(
+            [
+                re.sub(dice.choice(["set_real_ip_from", "real_ip_header"]) + " .*", "", text),
+                f"{bare} server {{ listen 80; server_name other; {trust} }}",
+                bare.replace("location / {", f"location /other {{ {trust} }} location / {{"),
+                trust + bare.replace("location / {", "set_real_ip_from 192.0.2.0/24; location / {"),
+            ]
+        )
 
     def caddyfile(self, dice: random.Random, is_cured: bool) -> str:
         rules = dice.choice(
             [
                 "@outside not client_ip private_ranges\n respond @outside 403",
                 "@outside {\n not client_ip 10.0.0.0/8\n path /admin\n }\n respond @outside 403",
+                "@outside not client_ip {$LAN:10.0.0.0/8}\n respond @outside 403",
+                "@outside not client_ip 192.0.2.1 \\\n 10.0.0.0/8\n respond @outside 403",
+                "@outside `!client_ip('10.0.0.0/8')`\n respond @outside 403",
                 "@outside not client_ip 192.0.2.1\n respond @outside 403",
                 f"@blocked client_ip {BLOCKED}\n respond @blocked 403",
             ]
@@ -175,12 +190,13 @@ class ProxyFiles(CheckCase):
         text = self.examples["caddyfile"].replace(":80 {", ":80 {\n " + rules)
         if is_cured:
             return text
-        flaw = dice.choice([(" client_ip", " remote_ip"), ("trusted_proxies.*", ""), ("trusted_proxies_strict", "")])
-        return re.sub(*flaw, text)
+        flaws = [("(?<!{)client_ip", "remote_ip"), ("trusted_proxies.*", ""), ("trusted_proxies_strict", "")]
+        flaws += [("servers", "servers :443"), ("_strict", "_strict\n client_ip_headers CF-Connecting-IP")]
+        return re.sub(*dice.choice(flaws), text)
 
     def test_a_file_is_refused_if_and_only_if_it_admits_whom_it_would_deny(self) -> None:
         outcomes = set()
-        for seed in range(24):
+        for seed in range(int(os.environ.get("TERRACE_SEEDS", "60"))):
             dice, kind = random.Random(seed), list(TARGETS)[seed % 2]
             text = (self.nginx_file if kind == "nginx" else self.caddyfile)(dice, is_cured=seed % 6 < 2)
             with self.subTest(text), self.serving(kind, text) as port:
@@ -191,6 +207,19 @@ class ProxyFiles(CheckCase):
                 self.assertEqual(result["valid"], statuses == {403}, (statuses, result.get("error")))
                 outcomes.add((kind, result["valid"]))
         self.assertEqual(len(outcomes), 4)
+
+    def test_an_included_file_has_the_settings_of_its_place(self) -> None:
+        files = {
+            "lan": "allow ${LAN}; deny all;",
+            "trust": "set_real_ip_from 10.0.0.0/8; real_ip_header X-Forwarded-For;",
+        }
+        mounts = [f"./{name}:/etc/nginx/snippets/{name}.conf:ro" for name in files] + [f"./site:{TARGETS['nginx']}:ro"]
+        lan, trust = "location / { include snippets/lan.conf; }", "include /etc/nginx/snippets/t*.conf;"
+        for site, is_valid in (
+            (f"server {{ {trust} {lan} }}", True),
+            (f"server {{ {trust} }} server {{ {lan} }}", False),
+        ):
+            self.assertEqual(self.check(public(volumes=mounts), files | {"site": site})["valid"], is_valid, site)
 
     def test_a_rule_on_another_port_or_one_that_is_meant_passes(self) -> None:
         text = "server { listen 80; } server { listen 8080; location / { allow 10.0.0.0/8; deny all; } }"

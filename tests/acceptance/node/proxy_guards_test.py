@@ -4,6 +4,7 @@ other seeds."""
 import base64
 import hmac
 import ipaddress
+import itertools
 import json
 import os
 import pathlib
@@ -26,9 +27,10 @@ HASH = f"{SALT}:{hmac.new(SALT.encode(), PASSWORD.encode(), 'sha256').hexdigest(
 BLOCKS = ["203.0.113.0/24", "198.51.100.7", "2001:db8::/32"]
 ROUTE = {"app": "shop", "ports": {"web": 80}}
 ROUTES = {
-    "hosts": {"open.example.com": ROUTE},
+    "hosts": {"open.example.com": ROUTE, "site.example.com": ROUTE},
     "more": {"tool.example.com/webhook": ROUTE},
     "private": {
+        "site.example.com/a/admin": ROUTE | {"password": HASH},
         "password.example.com": ROUTE | {"password": HASH},
         "office.example.com": ROUTE | {"allow": ",".join(BLOCKS)},
         "both.example.com": ROUTE | {"password": HASH, "allow": ",".join(BLOCKS)},
@@ -94,6 +96,15 @@ class Guards(unittest.TestCase):
                 self.assertNotIn("/admin", seen["headers"].values())
         self.assertGreater(min(passed, refused), 0)
 
+    def test_no_spelling_of_a_private_path_reaches_the_open_route_above_it(self) -> None:
+        joints = ["/", "/", "//", "/./", "/.//./", "/b/../", "%2f", "\\", "/%2e/", ";b/"]
+        for dice in itertools.islice(dice_of_each_life(), 500):
+            target = dice.choice(["/", "//", "/./", "/b/../"]) + dice.choice(["a", "%61"]) + dice.choice(joints)
+            target += dice.choice(["admin", "%61dmin", "Admin"]) + dice.choice(["", "/", "/b", ";b", "%2f"])
+            self.assertIn(self.ask("site.example.com", target).status, (400, 401), target)
+        for target in "/", "/a", "/a/administrator", "/b/a/admin", "//a/b":
+            self.assertEqual(self.ask("site.example.com", target).status, 200, target)
+
     def test_ordinary_paths_pass_unchanged(self) -> None:
         for target in "", "/", "/a..b/.well-known/c.", "/a%2Fb%20c", "/100%25", "/%C3%BC", "/..a", "?next=/../a%":
             response = self.ask("tool.example.com", f"/webhook{target}")
@@ -108,7 +119,7 @@ class Guards(unittest.TestCase):
         clients = ["203.0.113.9", "198.51.100.7", "2001:db8::1", "198.51.100.70", "203.0.114.1", "2001:db9::1", "::1"]
         outcomes = set()
         for dice in dice_of_each_life():
-            name, client = dice.choice(list(ROUTES["private"])), dice.choice(clients)
+            name, client = dice.choice([each for each in ROUTES["private"] if "/" not in each]), dice.choice(clients)
             host = dice.choice([name, name.upper(), f"{name}:443"])
             login = dice.choice(dice.choice([right, wrong]))
             headers = [login, "X-Forwarded-For: " + ", ".join([*dice.sample(claims, dice.randint(0, 2)), client])]

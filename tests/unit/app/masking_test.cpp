@@ -34,8 +34,7 @@ TEST(Masking, NoPasswordOfEitherVersionIsLeftAndOnlyAChangeShows) {
       "services: {{a: {{image: a, command: [redis, --requirepass, '{0}'], healthcheck: {{test: 'cli -a {0}'}}}}}}",
       "services: {{a: {{image: a, command: [sh, -c, 'serve --db-password={0}; serve --api-key {0}']}}}}",
       "services: {{a: {{image: a, configs: [b]}}}}\nconfigs: {{b: {{content: 'a: 1\n\n  password: \"{0}\"'}}}}",
-      "services: {{a: {{image: a, volumes: ['b:/b']}}}}\nvolumes: {{b: {{driver_opts: {{o: "
-      "'user=a,password={0}'}}}}}}"};
+      "services: {{a: {{image: a, volumes: [b:/b]}}}}\nvolumes: {{b: {{driver_opts: {{o: 'a,pass={0}'}}}}}}"};
   std::mt19937 dice(1);
   const auto password = [&] { return fmt::format("Zq{:x}{}k{:x}", dice(), "+/=_.*!@"[dice() % 8], dice()); };
   for (int round = 0; round < 200; ++round) {

@@ -177,7 +177,9 @@ Status<> print_differences(Context& context, const cluster::DeployPlan& plan, bo
   nlohmann::json next = app::describe_version(plan.app.package.composition);
   const bool has_changes =
       before != next || !plan.changed_secrets.empty() || !plan.builds.empty() || !plan.new_digests.empty();
-  app::mask_passwords({&before, &next}, plan.app.package.passwords);
+  std::set<std::string> passwords = plan.app.package.passwords;
+  if (plan.running) passwords.merge(app::stored_passwords(plan.running->stored.version));
+  app::mask_passwords({&before, &next}, passwords);
   if (json) {
     const nlohmann::json result{
         {"name", plan.app.name},

@@ -399,13 +399,11 @@ class Restore {
   }
 
   void warn_of_open_hosts() const {
-    for (const auto& [name, service] : app::read_services(composition_)) {
-      const std::vector<compose::PublicHost> hosts = app::hosts_in(service.labels);
-      if (hosts.empty() || app::is_private(service.labels)) continue;
+    for (const auto& [host, name] : app::routes_in(composition_, true)) {
       apps_.reporter.caution(fmt::format(
           "{} will be open to everybody, with the data of {}. To make it private, first deploy {} with the label {}: "
           "\"secret://KEY\" or {} on {}.",
-          hosts.front().name, backup_.app, target_, compose::kPasswordLabel, compose::kAllowLabel, name));
+          host, backup_.app, target_, compose::kPasswordLabel, compose::kAllowLabel, name));
     }
   }
 

@@ -178,7 +178,7 @@ std::string flags_text(const NamedFiles& files) {
   std::vector<std::string> flags;
   for (const std::string& each : files.compose) flags.push_back("-f " + each);
   for (const std::string& each : files.env) flags.push_back("-env-file " + each);
-  return flags.empty() ? "neither -f nor -env-file" : joined(flags, " ");
+  return flags.empty() ? "no -f or -env-file in its project" : joined(flags, " ");
 }
 
 // One project can have variants, such as for staging. Returns why this may be another one, or an empty string.

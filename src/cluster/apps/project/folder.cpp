@@ -147,12 +147,8 @@ Result<std::string, AppProblem> AppFolder::stated_name(const Variables& variable
 
 compose::ProjectInput AppFolder::read_input(const Variables& variables) const {
   FolderReader files = reader();
-  const std::string name = new_name(variables);
-  compose::ProjectInput input =
-      compose::read_input(name, std::bind_front(&FolderReader::read, &files), with_assignments(variables),
-                          {options_.files, options_.env_files}, host_.environment);
-  input.meaning = nlohmann::json::array({name, std::move(input.meaning)});
-  return input;
+  return compose::read_input(new_name(variables), std::bind_front(&FolderReader::read, &files),
+                             with_assignments(variables), {options_.files, options_.env_files}, host_.environment);
 }
 
 Status<AppProblem> AppFolder::check_input(const Variables& variables) const {
@@ -179,7 +175,8 @@ NamedFiles AppFolder::named_files() const {
     std::vector<std::string> kept;
     for (const std::string& each : paths) {
       const fs::path file = clean_path(join_path(path(), each));
-      if (!each.empty() && *file.lexically_relative(tree_->root()).begin() != "..")
+      const auto has_it = [&](const fs::path& folder) { return *file.lexically_relative(folder).begin() != ".."; };
+      if (!each.empty() && (has_it(tree_->root()) || has_it(path())))
         kept.push_back(to_utf8(file.lexically_relative(project_directory()).string()));
     }
     return kept;

@@ -38,11 +38,16 @@ std::vector<std::string> changing_variables(const Variables& environment,
                                             const std::function<compose::ProjectInput(const Variables&)>& read) {
   const compose::ProjectInput without = read({});
   Variables stated = shell_variables(environment);
-  std::erase_if(stated,
-                [&](const auto& each) { return !without.asked.contains(each.first) || is_set_by_system(each.first); });
-  if (stated.empty() || read(stated).meaning == without.meaning) return {};
+  std::erase_if(stated, [&](const auto& each) {
+    return !without.asked.contains(each.first) || (is_set_by_system(each.first) && read({each}).name == without.name);
+  });
+  const auto changes = [&](const Variables& taken) {
+    const compose::ProjectInput with = read(taken);
+    return with.name != without.name || with.meaning != without.meaning;
+  };
+  if (stated.empty() || !changes(stated)) return {};
   std::vector<std::string> alone, together;
-  for (const auto& each : stated) (read({each}).meaning != without.meaning ? alone : together).push_back(each.first);
+  for (const auto& each : stated) (changes({each}) ? alone : together).push_back(each.first);
   return alone.empty() ? together : alone;
 }
 

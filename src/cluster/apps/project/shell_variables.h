@@ -14,8 +14,8 @@ enum class ShellUse : uint8_t { kUnstated, kTaken, kIgnored };
 // Returns the variables that -shell-env takes.
 Variables shell_variables(const Variables& environment);
 
-// Returns the variables that somebody has set in the shell, and with which the project would be another one.
-// `read` gets those that it is to take.
+// Returns the variables of the shell with which the project would be another one. One that shells or CI systems set
+// themselves counts only if it changes the name. `read` gets those that it is to take.
 std::vector<std::string> changing_variables(const Variables& environment,
                                             const std::function<compose::ProjectInput(const Variables&)>& read);
 
