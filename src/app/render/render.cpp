@@ -107,6 +107,13 @@ std::string fingerprint(const Json& document, const std::string& name, Json serv
   return short_hash(json_text(service) + json_text(files));
 }
 
+// Each part of a rollout has another login for ECR. With another id, it would update the services of the earlier parts,
+// and Docker would forget that their tasks belong to an update.
+std::string rollout_id(Json document) {
+  for (Json& service : document["services"]) service["deploy"]["labels"].erase(kLoginLabel);
+  return short_hash(json_text(document));
+}
+
 std::vector<SecretVariable> take_secret_variables(Json& document) {
   std::vector<SecretVariable> variables;
   for (auto& [name, service] : document["services"].items()) {
@@ -159,7 +166,7 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
   rendering.variables = take_secret_variables(document);
   compose::escape_dollars(document);  // Docker would substitute variables a second time
   label(services, kVersionLabel, version);
-  rendering.deploy = short_hash(json_text(document));
+  rendering.deploy = rollout_id(document);
   label(services, kDeployLabel, rendering.deploy);
   for (const auto& [name, addition] : additions) {
     if (!services.contains(name)) continue;
