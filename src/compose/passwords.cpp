@@ -18,9 +18,9 @@ bool is_password(std::string_view name, std::string_view value) {
 }
 
 bool may_be_password(std::string_view name, std::string_view value) {
-  static const RE2 kName(
-      R"((?i)password|secret|token|pass(?:wd|phrase)?$|api_?key|(?:^|[_.-])(?:pwd?|keys?|salt|credentials|masterauth)$)",
-      RE2::Latin1);
+  static const RE2 kName(R"((?i)password|secret|token|pass(?:wd|phrase)?$|api_?key|)"
+                         R"((?:^|[_.-])(?:pwd?|keys?|salt|credentials|masterauth)$)",
+                         RE2::Latin1);
   static const RE2 kOfOther(R"((?i)[_.-](?:file|path|dir|url|uri|id|name|method|type)$)", RE2::Latin1);
   static const RE2 kPlain(R"((?i)|true|false|yes|no|on|off|\d{1,5}[a-z]?|\.?(?:/[a-z0-9_.-]+)+/?)", RE2::Latin1);
   const re2::StringPiece key(name.data(), name.size());

@@ -81,9 +81,8 @@ class AccessChecks {
   // Of a middleware that is defined elsewhere, only the name tells.
   bool has_guard(const std::string& list) const {
     static const RE2 kGuardName(
-        "auth|^secured?$|sso|oidc|login|password|(?:allow|white)-?list|(?:^|[_-])(?:lan|local|internal|private|vpn)(?:$"
-        "|[_-]|"
-        "only)");
+        "auth|^secured?$|sso|oidc|login|password|(?:allow|white)-?list|"
+        "(?:^|[_-])(?:lan|local|internal|private|vpn)(?:$|[_-]|only)");
     std::set<std::string> seen;
     for (std::vector<std::string> open = split(list, ','); !open.empty();) {
       const std::string name = ascii_lower(trim(open.back().substr(0, open.back().find('@'))));
@@ -138,7 +137,7 @@ class AccessChecks {
   }
 
   ProxyFiles shipped_files(const Json& service, const RE2& paths) const {
-    static const RE2 kUnused(R"(\.(?:bak|orig|old|example|sample|disabled)$|/(?:html|www)/)");
+    static const RE2 kUnused(R"(\.(?:bak|orig|old|example|sample|disabled)$|^/(?:usr/share/nginx/html|var/www)/)");
     ProxyFiles files;
     for (const Json& entry : list_at(service, "configs")) {
       const std::string target = text_at(entry, "target");

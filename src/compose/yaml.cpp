@@ -4,6 +4,7 @@
 #include <charconv>
 #include <map>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -104,8 +105,10 @@ class Builder final : public YAML::EventHandler {
   void note_line(const YAML::Mark& mark, const std::string& text) {
     if (frames_.size() < 3 || frames_[0].key != "services") return;
     const std::string key = frames_[2].key.value_or(text);
-    if (key == "volumes" || key == "ports" || key == "deploy" || key == "depends_on" || key == "restart")
-      lines.push_back({frames_[1].key.value_or(""), key, text, mark.line + 1});
+    static const std::set<std::string> kPlaced = {"depends_on", "deploy",       "healthcheck", "ipc",
+                                                  "labels",     "network_mode", "ports",       "restart",
+                                                  "runtime",    "security_opt", "userns_mode", "volumes"};
+    if (kPlaced.contains(key)) lines.push_back({frames_[1].key.value_or(""), key, text, mark.line + 1});
   }
   void begin(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor, Json value) {
     if (frames_.size() >= kMaxDepth) reject(mark, fmt::format("values are nested more than {} levels deep", kMaxDepth));

@@ -110,7 +110,8 @@ constexpr const char* kProxyPath =
 // An invalid escape, a NUL or an overlong form of UTF-8 may hide one. Some programs take these headers for the path.
 constexpr const char* kProxyPathRules = R"(  http-request deny deny_status 400 unless { path,url_dec -m found }
   http-request deny deny_status 400 if { path -m reg -i %(25)*(00|c0|c1|e0%(25)*80|u[0-9a-f]{4}) }
-  http-request deny deny_status 400 if { path,url_dec -m reg -i '([/\\]|%(25)*(2f|5c))(\.|%(25)*2e){2,}([^a-z0-9_.-]|$)' }
+  acl leaves path,url_dec -m reg -i '([/\\]|%(25)*(2f|5c))(\.|%(25)*2e){2,}([^a-z0-9_.-]|$)'
+  http-request deny deny_status 400 if leaves
   http-request del-header x-original-url
   http-request del-header x-rewrite-url
 )";
