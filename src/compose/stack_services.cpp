@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
@@ -24,6 +25,7 @@ using Json = nlohmann::json;
 
 constexpr int64_t kMinMemoryBytes = 4 << 20;  // in swarm mode
 constexpr int64_t kSmallestWorkerBytes = 1 << 30;
+constexpr Duration kLongInterval = std::chrono::minutes(2);
 constexpr int kMigrationRetries = 10;  // for a plain on-failure, because later deploys wait for a migration
 
 // Swarm mode evaluates {{...}} in the environment, which Compose leaves alone. This keeps each as text, unless it is
@@ -161,6 +163,14 @@ class ServiceTranslator {
     if (!test.empty() && test[0] != "CMD" && test[0] != "CMD-SHELL" && test[0] != "NONE")
       refuse("has an invalid healthcheck.test", "A list must begin with CMD, CMD-SHELL or NONE.");
     if (flag_at(check, "disable")) check.erase("test");  // Docker rejects the two together
+    const Duration interval = parse_duration(text_at(check, "interval")).value_or(Duration{0});
+    const bool is_checked = !list_at(check, "test").empty() && check["test"][0] != "NONE";
+    if (is_checked && interval >= kLongInterval && !check.contains("start_period") && !is_scheduled(service_) &&
+        text_at(deploy_labels(service_), kHttpsLabel).empty())
+      warn(
+          fmt::format("counts as started only after its first health check, so each deploy of it waits for {}{}. Give "
+                      "the check a start_period, such as 1m",
+                      text_at(check, "interval"), project_.places.of(name_, "healthcheck", "interval")));
   }
 
   void translate_security_options() {

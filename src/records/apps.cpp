@@ -76,6 +76,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("looked_up", version.looked_up);
   fields.optional("sharing", version.sharing);
   fields.optional("first_starts", version.first_starts);
+  fields.optional("quick_checks", version.quick_checks);
   fields.optional("sent_secrets", version.sent_secrets);
   fields.optional("passwords", version.passwords);
 }

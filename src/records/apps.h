@@ -50,6 +50,7 @@ struct AppVersion {
   // The services whose replicas share their volumes without a label. The swarm leader sets it with the images.
   std::set<std::string> sharing = {};
   std::set<std::string> first_starts = {};                // the services that get time to fill a new volume
+  std::set<std::string> quick_checks = {};                // the public ones that are checked often during a start
   std::map<std::string, VolumePaths> image_volumes = {};  // by image with its digest; an unknown one has no entry
   std::map<std::string, int64_t> looked_up = {};          // when a service got its digest, in seconds since 1970
   // In Base64, as the files are: the texts in them that came from variables such as DB_PASSWORD. 0.4.0 stored none.

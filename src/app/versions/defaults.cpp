@@ -25,6 +25,8 @@ using Json = nlohmann::json;
 constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
 constexpr const char* kKeepaliveSeconds = "300";
 constexpr int kFirstStartMinutes = 30;
+constexpr const char* kUsualInterval = "30s";  // Docker's default
+constexpr std::chrono::seconds kStartInterval{2};
 
 // Returns all that Docker would replace a service's tasks for.
 Json task_of(const AppVersion& version, const Composition& composition, const std::string& name) {
@@ -121,6 +123,22 @@ void set_restart(const AppService& typed, bool may_end, Json& service) {
   }
 }
 
+// A public task gets no request before its first check. Other services keep their interval: a quick pg_isready would
+// find the temporary server of PostgreSQL's first start.
+bool needs_quick_checks(const AppService& typed, const Json& service) {
+  const Json& check = object_at(service, "healthcheck");
+  return typed.labels.contains(compose::kHttpsLabel) && has_health_check(service) &&
+         !check.contains("start_interval") &&
+         parse_duration(check.value("interval", kUsualInterval)).value_or(Duration{0}) > kStartInterval;
+}
+
+// Docker counts no failure in the start period, and this one ends when the first check was due.
+void add_quick_checks(Json& service) {
+  Json& check = service["healthcheck"];
+  check.emplace("start_period", check.value("interval", kUsualInterval));
+  check["start_interval"] = std::to_string(kStartInterval.count()) + "s";
+}
+
 // Without a test, Docker adds the setting to the image's own HEALTHCHECK, if it has one.
 void add_time_for_first_start(Json& service) {
   const Json& check = object_at(service, "healthcheck");
@@ -141,6 +159,7 @@ void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running) {
   next.defaults.clear();
   next.ending.clear();
+  next.quick_checks.clear();
   std::map<const ReadVersion*, AppServices> services_of;
   for (const auto& [name, version] : running) {
     if (!services_of.contains(version)) services_of[version] = read_services(version->composition);
@@ -149,10 +168,12 @@ void choose_defaults(AppVersion& next, const Composition& composition,
     const ReadVersion* before = running.contains(name) ? running.at(name) : nullptr;
     const bool is_new =
         before == nullptr || !services_of.at(before).contains(name) || services_of.at(before).at(name).is_idle();
-    const bool is_untouched =
-        !is_new && !before->version.defaults.contains(name) && has_same_task(*before, next, composition, name);
-    if (is_untouched) continue;
+    const bool is_same = !is_new && has_same_task(*before, next, composition, name);
+    if (is_same && !before->version.defaults.contains(name)) continue;
     next.defaults.insert(name);
+    if ((!is_same || before->version.quick_checks.contains(name)) &&
+        needs_quick_checks(service, composition.document.at("services").at(name)))
+      next.quick_checks.insert(name);
     if (!service.restart &&
         (is_new || before->version.ending.contains(name) || services_of.at(before).at(name).restart))
       next.ending.insert(name);
@@ -167,12 +188,17 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
     add_keepalive(typed, service);
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
+    if (version.quick_checks.contains(name)) add_quick_checks(service);
     if (version.first_starts.contains(name)) add_time_for_first_start(service);
   }
 }
 
-Composition with_own_names(const std::string& app, Composition composition) {
-  for (const auto& [name, typed] : read_services(composition)) add_own_names(app, name, typed, composition);
+Composition with_shown_defaults(const std::string& app, Composition composition) {
+  for (const auto& [name, typed] : read_services(composition)) {
+    add_own_names(app, name, typed, composition);
+    if (Json& service = composition.document["services"][name]; needs_quick_checks(typed, service))
+      add_quick_checks(service);
+  }
   return composition;
 }
 

@@ -24,14 +24,14 @@ struct ReadVersion {
 bool has_same_task(const ReadVersion& before, const AppVersion& next, const Composition& composition,
                    const std::string& name);
 
-// Sets the members `defaults` and `ending` of `next`, which has its images. `running` has the version of each service
-// that the application has now.
+// Sets the members `defaults`, `ending` and `quick_checks` of `next`, which has its images. `running` has the version
+// of each service that the application has now.
 void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running);
 
 void apply_defaults(const std::string& app, const AppVersion& version, Composition& composition);
 
-// Adds only the entries of extra_hosts, to all services.
-Composition with_own_names(const std::string& app, Composition composition);
+// Adds only the entries of extra_hosts and the times of public services' health checks, to all services.
+Composition with_shown_defaults(const std::string& app, Composition composition);
 
 }  // namespace terrace::inline app

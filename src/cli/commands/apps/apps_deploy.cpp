@@ -114,7 +114,7 @@ Variables variables_without_aws(const cluster::Values* values, const std::string
 
 // Returns the stack, and the definitions of the builds.
 std::pair<nlohmann::json, nlohmann::json> masked_project(const LocalApp& app) {
-  nlohmann::json stack = app::describe_version(app::with_own_names(app.name, app.package.composition));
+  nlohmann::json stack = app::describe_version(app::with_shown_defaults(app.name, app.package.composition));
   nlohmann::json builds{{"builds", nlohmann::json::object()}};
   for (const auto& [service, build] : app.package.builds.services) {
     if (!build.problem) builds["builds"][service] = build.definition;
