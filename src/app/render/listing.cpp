@@ -8,6 +8,7 @@
 #include "app/node_services.h"
 #include "app/versions/pairs.h"
 #include "base/json_fields.h"
+#include "compose/files.h"
 #include "compose/labels.h"
 #include "compose/stack.h"
 #include "docker/labels.h"

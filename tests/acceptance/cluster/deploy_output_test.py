@@ -9,7 +9,7 @@ import cluster
 import reports
 import world
 
-WEB = {"image": "web:1", "ports": ["127.0.0.1:8080:80"], "volumes": ["data:/data"], "environment": {"MODE": "first"}}
+WEB = {"image": "web:1", "ports": ["80:80"], "volumes": ["data:/data"], "environment": {"MODE": "first"}}
 
 
 class DeployOutput(cluster.AppliedCase, reports.Reports):

@@ -294,7 +294,7 @@ refuse_linked_folders() {
   printf '%s\n' "${FOLDERS:-}" | while IFS= read -r folder; do
     [ -n "$folder" ] || continue
     replaced=$(real_path "$folder")
-    printf '%s\n' "$WRITTEN" | while IFS= read -r other; do
+    printf '%s\n' "${WRITTEN:-}" | while IFS= read -r other; do
       overlap "$folder" "$other" || ! overlap "$replaced" "$(real_path "$other")" ||
         fail "through a symbolic link, $folder has files of $other. Restore the other volumes with -volume"
     done
