@@ -6,6 +6,7 @@
 #include <string>
 
 #include "app/versions/defaults.h"
+#include "compose/files.h"
 
 namespace terrace::inline app {
 
