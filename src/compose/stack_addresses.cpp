@@ -83,7 +83,7 @@ class AddressChecks {
     const bool has_caddyfile = std::ranges::any_of(list_at(service, "configs"), is_caddyfile);
     const bool redirects = redirects_to_https(service) || (ports.has_tls() && !has_caddyfile);
     if (redirects) project_.https_proxies.insert(name);
-    const auto hosts = parse_https_label(text_at(object_at(object_at(service, "deploy"), "labels"), kHttpsLabel));
+    const auto hosts = parse_https_label(text_at(deploy_labels(service), kHttpsLabel));
     std::set<int> labelled;
     for (const PublicHost& host : hosts.ok() ? *hosts : std::vector<PublicHost>()) labelled.insert(host.port);
     const int plain = ports.targets.contains(kHttpPort) ? ports.targets.at(kHttpPort) : kHttpPort;

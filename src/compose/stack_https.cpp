@@ -23,7 +23,7 @@ constexpr size_t kMaxLabelShown = 100;
 // Returns the hosts of a service, and writes its label in its plain form. An empty label, as from a variable, is
 // removed.
 std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
-  if (!object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel)) return {};
+  if (!deploy_labels(service).contains(kHttpsLabel)) return {};
   Json& labels = service["deploy"]["labels"];
   const std::string text = text_at(labels, kHttpsLabel);
   Result<std::vector<PublicHost>, std::string> hosts = parse_https_label(text);
@@ -39,7 +39,7 @@ std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
 
 // Like take_hosts(), for the hosts that redirect.
 std::vector<std::string> take_redirects(const std::string& name, Json& service) {
-  if (!object_at(object_at(service, "deploy"), "labels").contains(kRedirectLabel)) return {};
+  if (!deploy_labels(service).contains(kRedirectLabel)) return {};
   Json& labels = service["deploy"]["labels"];
   const std::string text = text_at(labels, kRedirectLabel);
   Result<std::vector<std::string>, std::string> hosts = parse_redirect_label(text);
@@ -127,7 +127,7 @@ void translate_https(Project& project) {
     const std::vector<PublicHost> hosts = take_hosts(name, service);
     std::vector<std::string> names = take_redirects(name, service);
     for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel}) {
-      if (hosts.empty() && object_at(object_at(service, "deploy"), "labels").contains(label))
+      if (hosts.empty() && deploy_labels(service).contains(label))
         project.warnings.push_back(fmt::format("{} has {}, which has no effect without {}.", name, label, kHttpsLabel));
     }
     if (hosts.empty()) return;

@@ -86,7 +86,7 @@ class PortTranslator {
     std::set<std::string> seen;
     std::set<std::string> local;
     bool is_dropped = false;
-    is_public_ = is_public_ || object_at(object_at(service, "deploy"), "labels").contains(kHttpsLabel);
+    is_public_ = is_public_ || deploy_labels(service).contains(kHttpsLabel);
     for (const Json& entry : take_member(service, "ports")) {
       const std::string address = text_at(entry, "host_ip");
       if (is_loopback(address)) {

@@ -30,7 +30,7 @@ Json take_mount_settings(Json& mount) {
 
 Json take_api_settings(Json& service) {
   Json settings;
-  const Json labels = object_at(object_at(service, "deploy"), "labels");
+  const Json labels = compose::deploy_labels(service);
   Json options = take_member(service, "security_opt");
   if (text_at(labels, compose::kSelinuxLabel) == "disable") options.push_back("label=disable");
   for (const Json& option : options) {

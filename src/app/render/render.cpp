@@ -121,8 +121,8 @@ std::vector<SecretVariable> take_secret_variables(Json& document) {
       const Json& secret = document.at("secrets").at(text_at(each, "source"));
       variables.push_back({name, text_at(each, "variable"), text_at(secret, "name")});
     }
-    const std::string password = compose::secret_of_variable(
-        text_at(object_at(object_at(service, "deploy"), "labels"), compose::kPasswordLabel));
+    const std::string password =
+        compose::secret_of_variable(text_at(compose::deploy_labels(service), compose::kPasswordLabel));
     if (document["secrets"].contains(password))
       variables.push_back({name, "", text_at(document["secrets"][password], "name")});
   }

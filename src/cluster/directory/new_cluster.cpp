@@ -13,13 +13,13 @@
 #include "cluster/directory/platform_record.h"
 #include "cluster/directory/values_file.h"
 #include "cluster/values.h"
+#include "compose/project.h"
 
 namespace terrace::cluster {
 
 namespace {
 
 constexpr std::string_view kClusterFiles = "cluster/";
-constexpr const char* kContainerNetwork = "\"10.240.0.0/13\"";
 constexpr const char* kTlsPolicy = "\"ELBSecurityPolicy-TLS-1-2-2017-01\"";
 // etcd's database has a limit of 2 GiB. The rest is for its log, a defragmentation, a snapshot and a restore.
 constexpr const char* kEtcdDisks = "{ root = 16, docker = 12, data = 16 }";
@@ -35,7 +35,7 @@ std::string cidr_list(const std::vector<std::string>& cidrs) {
 Placeholders placeholders(const NewCluster& cluster) {
   // With its quotes: the template is a well-formed file, where the whole string stands for the list.
   return {{"\"@ALLOW_SSH_CIDR@\"", cidr_list(cluster.allow_ssh_cidrs)},
-          {"\"@CONTAINER_NETWORK@\"", kContainerNetwork},
+          {"\"@CONTAINER_NETWORK@\"", "\"" + std::string(compose::kUsualContainerNetwork) + "\""},
           {"\"@TLS_POLICY@\"", kTlsPolicy},
           {"\"@PROTECT_DATA@\"", "true"},
           {"\"@BACKUPS@\"", R"({ schedule = "@daily", keep = 14 })"},

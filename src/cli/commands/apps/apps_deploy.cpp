@@ -247,9 +247,8 @@ int apps_check_command(Context& context, const Arguments& arguments) {
   Flags flags("apps check [options] [FOLDER]",
               "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
               "values of secrets and passwords. Lists all errors, and exits with 1 if a deploy would refuse its files. "
-              "It needs no "
-              "cluster and no credentials, so the TERRACE_ variables may have placeholders. Outside the cluster "
-              "directory, a rule that depends on cluster.tfvars is only a warning.");
+              "It needs no cluster and no credentials, so the TERRACE_ variables may have placeholders. Outside the "
+              "cluster directory, a rule that depends on cluster.tfvars is only a warning.");
   folder.add_to(flags);
   flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
   flags.boolean("json", &json, "Print the result as JSON.");

@@ -19,6 +19,7 @@
 #include "cli/commands/lab/lab_programs.h"
 #include "cli/commands/lab/lab_status.h"
 #include "cluster/directory/values_file.h"
+#include "compose/project.h"
 #include "lab/control_groups.h"
 #include "lab/hub.h"
 #include "lab/namespaces.h"
@@ -35,7 +36,6 @@ constexpr const char* kCluster = "lab";
 constexpr const char* kLabDomain = "lab.localhost";  // curl resolves its names to 127.0.0.1
 constexpr Duration kPollInterval = std::chrono::milliseconds(300);
 constexpr Duration kStartTimeout = std::chrono::seconds(90);
-constexpr const char* kContainerNetwork = "10.240.0.0/13";
 // A new account has 5 vCPUs, and a node takes 2.
 constexpr int kMaxNodesOfNewAccount = 2;
 constexpr int kStandInMemoryMib = 1024;
@@ -386,7 +386,8 @@ class Up {
     text = cluster::with_value(text, "image_id", json_text(is_flatcar ? lab::kFlatcarImage : lab::kFedoraImage));
     text = cluster::with_value(text, "buckets_force_destroy", "true");
     text = cluster::with_value(text, "reboot_window", "\"\"");
-    const std::string network = options_.containers ? "\"" + std::string(kContainerNetwork) + "\"" : "null";
+    const std::string network =
+        options_.containers ? "\"" + std::string(compose::kUsualContainerNetwork) + "\"" : "null";
     if (options_.containers || text.find("container_network") != std::string::npos)
       text = cluster::with_value(text, "container_network", network);
     if (!options_.backups) text = cluster::with_value(text, "backups", "null");
