@@ -11,6 +11,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import select
 import signal
 import ssl
@@ -422,4 +423,4 @@ class Terrace:
         output, _ = process.communicate(timeout=timeout)
         if expect is not None and process.returncode != expect:
             raise AssertionError(f"terrace {' '.join(arguments)}: exit code {process.returncode}, expected {expect}\n{output}")
-        return output
+        return re.sub(r"(?m)^\[\w+ elapsed\] .*\n", "", output)  # the machine's load decides whether these appear
