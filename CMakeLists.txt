@@ -105,9 +105,17 @@ if(TERRACE_MIMALLOC)
   target_link_libraries(terrace PRIVATE mimalloc)
 endif()
 
+# The health check of public tasks. The agent has it within itself.
+add_executable(probe src/probe.cpp src/node/apps/tasks/listeners.cpp)
+target_include_directories(probe PRIVATE src)
+target_compile_options(probe PRIVATE -fno-sanitize=all)
+target_link_options(probe PRIVATE -fno-sanitize=all -static -s LINKER:--gc-sections)
+terrace_embed(embedded_probe terrace::node::embedded_probe ${PROJECT_BINARY_DIR} ${PROJECT_BINARY_DIR}/probe)
+add_dependencies(embedded_probe probe)
+
 # The agent, and the archive in which nodes get it with its libraries.
 add_executable(terraced src/terraced.cpp)
-target_link_libraries(terraced PRIVATE node agent_models)
+target_link_libraries(terraced PRIVATE node agent_models embedded_probe)
 set(agent_archive terraced.tar.gz)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   set(agent_archive terraced-arm64.tar.gz)

@@ -18,6 +18,7 @@
 #include "base/build_info.h"
 #include "base/current_exception.h"
 #include "node/program.h"
+#include "node/worker/probe_file.h"
 
 namespace {
 
@@ -54,6 +55,7 @@ struct Request {
 
 Request parse(const std::vector<std::string>& arguments) {
   Request request;
+  request.options.probe = node::embedded_probe().front().content;
   for (const std::string& argument : arguments) {
     const size_t dashes = argument.starts_with("--") ? 2 : argument.starts_with("-") ? 1 : 0;
     const size_t equals = argument.find('=');

@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
@@ -84,6 +85,7 @@ AppService read_service(const Json& written, const Json& dependencies) {
   for (const Json& config : list_at(written, "configs")) service.config_targets.insert(text_at(config, "target"));
   service.networks = read_network_keys(written);
   for (const auto& [other, condition] : dependencies.items()) service.dependencies[other] = read_condition(condition);
+  service.stop_grace = parse_duration(text_at(written, "stop_grace_period")).value_or(kUsualStopGrace);
   service.has_host_name = written.contains("hostname");
   service.has_logging = written.contains("logging");
   service.has_secret_variables = written.contains(compose::kSecretVariablesKey);

@@ -73,6 +73,7 @@ struct AppService {
   std::optional<RestartCondition> restart = {};  // nullopt if its file states none
   uint64_t max_attempts = 0;
   std::set<int> exposed = {};  // the TCP ports of `expose`
+  Duration stop_grace = kUsualStopGrace;
 
   bool is_job() const { return mode == ServiceMode::kReplicatedJob || mode == ServiceMode::kGlobalJob; }
   bool is_global() const { return mode == ServiceMode::kGlobal || mode == ServiceMode::kGlobalJob; }

@@ -37,6 +37,7 @@ struct Values {
   bool flag(const std::string& name, const char* attribute = nullptr) const;
   // The strings of a list, or with `attribute` of a list in an object.
   std::vector<std::string> texts(const std::string& name, const char* attribute = nullptr) const;
+  bool has_spot_workers() const { return !texts("worker_spot", "instance_types").empty(); }
   // The arguments of a provider block that means this cluster's account and region.
   nlohmann::json provider_config() const;
   // Returns the name of one of the cluster's buckets: ACCOUNT-CLUSTER-PURPOSE.

@@ -106,15 +106,15 @@ void keep_available(Project& project, const std::string& name, Json& service) {
     if (!reason.empty())
       note(
           fmt::format("has {}, so a deploy stops each task before it starts the next, unless "
-                      "deploy.update_config.order is start-first",
+                      "deploy.update_config.order is start-first. Requests wait meanwhile, for up to 30 seconds",
                       reason));
   }
   // With stop-first, a program that ignores SIGTERM would be down for that long.
   if (text_at(object_at(deploy, "update_config"), "order") == "start-first")
     service.emplace("stop_grace_period", kTimeForOpenRequests);
   const Json& check = object_at(service, "healthcheck");
-  if (check.empty() || flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
-    note("has no healthcheck, so a new task gets requests before it is ready, unless its image defines a healthcheck");
+  if (flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
+    note("has its healthcheck turned off, so a new task gets requests before it listens");
   if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
     note("has one replica, so it is down for up to two minutes if its node fails");
 }

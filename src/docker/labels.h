@@ -44,6 +44,8 @@ inline constexpr const char* kDoneLabel = "terrace.done";
 inline constexpr const char* kExposeLabel = "terrace.expose";
 // How often a migration is run again after it has failed.
 inline constexpr const char* kRetriesLabel = "terrace.retries";
+// Marks a service that is stopped before the others: see services_that_finish().
+inline constexpr const char* kFinishesLabel = "terrace.finishes";
 // A counter that changes a spec. Docker ignores an update to the spec that it is working on.
 inline constexpr const char* kNudgesLabel = "terrace.nudges";
 

@@ -1,5 +1,7 @@
 #include "docker/swarm_node.h"
 
+#include <cstdlib>
+
 #include "docker/fields.h"
 
 namespace terrace::inline docker {
@@ -28,6 +30,7 @@ SwarmNode parse_node(const nlohmann::json& object) {
   node.os = text_at(object_at(description, "Platform"), "OS");
   node.architecture = text_at(object_at(description, "Platform"), "Architecture");
   node.engine_labels = string_map_at(object_at(description, "Engine"), "Labels");
+  node.engine_version = std::strtoull(text_at(object_at(description, "Engine"), "EngineVersion").c_str(), nullptr, 10);
 
   const nlohmann::json& manager = object_at(object, "ManagerStatus");
   node.is_manager = !manager.empty();

@@ -27,7 +27,8 @@ struct SwarmNode {
   std::string os = {};
   std::string architecture = {};  // such as "x86_64"
   Labels engine_labels = {};
-  bool is_promoted = false;  // it is to be a manager
+  uint64_t engine_version = 0;  // such as 28
+  bool is_promoted = false;     // it is to be a manager
   bool is_manager = false;
   bool is_reachable = false;  // as a manager
   bool is_leader = false;

@@ -69,7 +69,9 @@ struct SwarmTask {
   Ender ender = Ender::kNotTold;
   bool is_ended_by_reboot = false;  // it was still running when its node went down
   std::set<int> open_ports = {};
-  bool is_ready = false;  // its image has a health check, or exposes one of those ports
+  bool is_ready = false;         // its image has a health check, or exposes one of those ports
+  std::string closed_port = {};  // why a proxy can't connect
+  Duration first_check{0};       // from its start to its first health check, if that is long
 
   // Returns whether the task runs or is about to.
   bool should_run() const;

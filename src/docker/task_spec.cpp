@@ -53,6 +53,7 @@ void read_container_spec(const Json& container, TaskSpec& spec) {
   spec.image = text_at(container, "Image");
   spec.labels = string_map_at(container, "Labels");
   spec.mounts = parse_each(list_at(container, "Mounts"), parse_mount);
+  std::erase_if(spec.mounts, [](const Mount& each) { return each.source == kProbeFolder && each.is_read_only; });
   for (Mount& mount : spec.mounts) {
     if (spec.labels.contains(kDataRunLabel)) mount.holds_data = false;
     if (mount.holds_data)
@@ -65,6 +66,9 @@ void read_container_spec(const Json& container, TaskSpec& spec) {
   for (const Json& each : list_at(container, "Configs")) spec.configs.insert(text_at(each, "ConfigName"));
   const Json& check = list_at(object_at(container, "Healthcheck"), "Test");
   spec.has_health_check = !check.empty() && check[0] != "NONE";
+  spec.has_probe = check.size() > 1 && check[1] == kProbeProgram;
+  if (container.contains("StopGracePeriod"))
+    spec.stop_grace = std::chrono::nanoseconds(number_at(container, "StopGracePeriod"));
 }
 
 }  // namespace
@@ -83,7 +87,10 @@ TaskSpec parse_task_spec(const Json& object) {
   const Json& resources = object_at(object, "Resources");
   spec.reserved = parse_resources(object_at(resources, "Reservations"));
   spec.memory_limit = number_at(object_at(resources, "Limits"), "MemoryBytes");
-  for (const Json& each : list_at(object, "Networks")) spec.networks.insert(text_at(each, "Target"));
+  for (const Json& each : list_at(object, "Networks")) {
+    spec.networks.insert(text_at(each, "Target"));
+    for (const std::string& alias : strings_at(each, "Aliases")) spec.alias = alias;  // Docker appends the name
+  }
   const Json& policy = object_at(object, "RestartPolicy");
   const std::string condition = text_at(policy, "Condition");
   if (condition == "none") spec.restart = RestartCondition::kNone;

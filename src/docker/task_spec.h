@@ -8,11 +8,18 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/clock.h"
 #include "docker/labels.h"
 
 namespace terrace::inline docker {
 
-inline constexpr size_t kMaxVolumeNameBytes = 100;  // TaskSpec::volumes cuts longer names
+inline constexpr size_t kMaxVolumeNameBytes = 100;                     // TaskSpec::volumes cuts longer names
+inline constexpr Duration kUsualStopGrace = std::chrono::seconds(10);  // Docker's default
+
+// Each worker has the program src/probe.cpp in this folder. A task that needs it mounts the folder, read-only.
+inline constexpr const char* kProbeFolder = "/var/lib/terrace/probe";
+inline constexpr const char* kProbeMount = "/.terrace";
+inline constexpr const char* kProbeProgram = "/.terrace/probe";
 
 struct Resources {
   int64_t cpu = 0;     // in billionths of a CPU
@@ -43,8 +50,8 @@ enum class RestartCondition : uint8_t { kAny, kOnFailure, kNone };
 
 struct TaskSpec {
   std::string image = {};
-  Labels labels = {};  // of the container
-  std::vector<Mount> mounts = {};
+  Labels labels = {};                  // of the container
+  std::vector<Mount> mounts = {};      // without the probe's
   std::set<std::string> volumes = {};  // the source, or else the target, of each mount that holds data
   std::vector<std::string> constraints = {};
   Resources reserved = {};
@@ -61,6 +68,9 @@ struct TaskSpec {
   bool has_restart_policy = false;
   bool has_container = false;
   bool has_health_check = false;
+  bool has_probe = false;  // as that check
+  Duration stop_grace = kUsualStopGrace;
+  std::string alias = {};  // its service's name in the stack, if it has a network
 };
 
 Resources parse_resources(const nlohmann::json& resources);

@@ -36,7 +36,7 @@ ClientNode::ClientNode(const ProgramEffects& effects, const ProgramOptions& opti
           machine_of(settings, boot_time(effects.files, options.root)), log_),
       containers_(Containers::Parts{effects, options.root, settings, client, metadata, etcd_, registration_,
                                     [this] { return members_.endpoints(); }, certificate_.paths(), *this, nullptr,
-                                    nullptr, nullptr, options.systemd}),
+                                    nullptr, nullptr, options.systemd, options.probe}),
       reboot_lock_(
           RebootLock::Parts{
               effects.loop, effects.files, effects.random, etcd_, log_, [this] { return members_.endpoints(); },

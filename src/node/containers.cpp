@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kPollInterval = std::chrono::seconds(5);
 constexpr Duration kTrialInterval = std::chrono::seconds(2);
 constexpr Duration kRebootRequestTimeout = std::chrono::seconds(30);  // cancels a request that is not repeated
+constexpr Duration kQuickDrainTime = std::chrono::seconds(15);
 constexpr Duration kDrainDelay = std::chrono::seconds(10);  // lets the leader notice that this node is leaving
 
 // Counts the ready nodes in the leader's list.
@@ -70,7 +71,7 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}),
       disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
                             data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
-                            [this] { follow_disk(); }}) {
+                            [this] { follow_disk(); }, check_unused, [this] { return finisher_.finish(); }}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   terms_.emplace(Applications::Parts{
@@ -104,7 +105,7 @@ Task<void> Containers::run() {
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
                                           proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,
                                           parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr,
-                                          [this] { return disk_.volumes(); }});
+                                          [this] { return disk_.volumes(); }, parts_.probe});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   if (terms_) parts_.effects.loop.spawn(watch_for_work());
@@ -148,8 +149,13 @@ Task<void> Containers::leave_swarm() {
 void Containers::leave_for(Leaving why) {
   leaving_ = why;
   const bool drains_for_disk = disk_.phase() >= DataDisk::Phase::kDraining;
-  agent_.leave_for(why == Leaving::kNo && drains_for_disk ? Leaving::kDisk : why);
-  if (proxy_) proxy_->set_leaving(why != Leaving::kNo || disk_.phase() != DataDisk::Phase::kInUse);
+  const Leaving otherwise = drains_for_disk           ? Leaving::kDisk
+                            : finisher_.needs_pause() ? Leaving::kFinishing
+                                                      : Leaving::kNo;
+  agent_.leave_for(why == Leaving::kNo ? otherwise : why);
+  // No other proxy could take its requests.
+  const bool stays = why == Leaving::kNo || (why == Leaving::kReboot && trial_.is_for_only_node());
+  if (proxy_) proxy_->set_leaving(!stays || disk_.phase() != DataDisk::Phase::kInUse);
 }
 
 void Containers::follow_disk() {
@@ -249,11 +255,32 @@ Task<bool> Containers::may_reboot(bool is_update) {
     // A full disk must not keep an operator's reboot away.
     if (!prepared.ok() && is_update) co_return false;
   }
+  if (parts_.groups == nullptr) {
+    const bool has_finished = co_await finisher_.finish();
+    if (!has_finished) co_return false;
+  }
   const Duration now = parts_.effects.clock.monotonic();
   reboot_requested_ = now;
+  if (parts_.groups == nullptr && trial_.is_for_only_node()) {
+    const bool is_drained = co_await drain_only_node();
+    if (is_drained) co_return true;
+  }
   const SwarmPolicy policy;
   const Duration timeout = policy.reboot_timeout + (proxy_ && proxy_->is_on() ? policy.handover_timeout : Duration{0});
   co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= timeout);
+}
+
+// All sites are down from the first task's stop, so the reboot follows the last one at once.
+Task<bool> Containers::drain_only_node() {
+  if (leaving_ == Leaving::kNo) leave_for(Leaving::kReboot);
+  agent_.hurry();
+  const Duration deadline = parts_.effects.clock.monotonic() + kQuickDrainTime;
+  while (parts_.effects.clock.monotonic() < deadline) {
+    const bool empty = co_await is_empty(docker_);
+    if (empty) co_return true;
+    co_await parts_.effects.loop.sleep(kChangePollInterval);
+  }
+  co_return false;
 }
 
 bool Containers::can_spare_one() const {

@@ -24,6 +24,7 @@
 #include "node/swarm/swarm_agent.h"
 #include "node/updates/reboot_trial.h"
 #include "node/worker/data_disk.h"
+#include "node/worker/task_finisher.h"
 #include "node/worker/worker_reporter.h"
 #include "node/worker/writer_pause.h"
 
@@ -46,6 +47,7 @@ class Containers final : public Reporter {
     Activity* activity = nullptr;
     const BucketWatch* watch = nullptr;
     bool systemd = true;  // otherwise the program data-disk is on the PATH
+    std::string_view probe = {};
   };
   explicit Containers(const Parts& parts);
 
@@ -85,6 +87,7 @@ class Containers final : public Reporter {
   std::optional<std::set<std::string>> served_routes() const;
   void leave_for(Leaving why);
   void follow_disk();
+  Task<bool> drain_only_node();
   Task<void> reconcile(bool became_leader);
 
   Parts parts_;
@@ -102,6 +105,8 @@ class Containers final : public Reporter {
   std::optional<Proxy> proxy_;              // only on workers, once run() was called
   std::optional<RoleEndpoint> roles_;       // on workers and admiral nodes, once run() was called
   std::optional<WorkerReporter> reporter_;  // once run() was called
+  TaskFinisher finisher_{
+      {parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints, log_, [this] { follow_disk(); }}};
   DataDisk disk_;
   WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
   DockerProbes probes_{docker_,     parts_.effects.network,  parts_.effects.network,

@@ -34,6 +34,7 @@ struct ProgramOptions {
   std::string root = "/";
   bool systemd = true;  // otherwise etcd is a child of this process
   Part part = Part::kAll;
+  std::string_view probe = {};  // the program of node/worker/probe_file.h
 };
 
 // Prints what the running agent says of this node: 0 where it is well, 1 where it is not, or does not answer.

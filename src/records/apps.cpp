@@ -59,6 +59,13 @@ SecretVersions AppRecord::secrets_in_use() const {
   return used;
 }
 
+void describe(Fields& fields, ImageCheck& check) {
+  fields.required("exists", check.exists);
+  fields.optional("interval_ms", check.interval_ms);
+  fields.optional("start_period", check.has_start_period);
+  fields.optional("start_interval", check.has_start_interval);
+}
+
 void describe(Fields& fields, AppVersion& version) {
   fields.layout = Layout::kIndented;
   fields.required("files", AsBase64{version.files});
@@ -76,7 +83,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("looked_up", version.looked_up);
   fields.optional("sharing", version.sharing);
   fields.optional("first_starts", version.first_starts);
-  fields.optional("quick_checks", version.quick_checks);
+  fields.optional("start_checks", version.start_checks);
   fields.optional("sent_secrets", version.sent_secrets);
   fields.optional("passwords", version.passwords);
 }
@@ -181,6 +188,7 @@ void describe(Fields& fields, AppRecord& record) {
   fields.optional("excused", record.excused);
   fields.optional("changed", record.changed);
   fields.optional("done", record.done);
+  fields.optional("hosts", record.hosts);
   describe_part(fields, record);
   describe_waits(fields, record);
 }

@@ -29,6 +29,14 @@ using PinnedImages = std::map<std::string, std::string>;
 using ImageArchitectures = std::map<std::string, std::set<std::string>>;
 // The paths of an image's VOLUME instructions, and whether each has files.
 using VolumePaths = std::map<std::string, bool>;
+// An image's HEALTHCHECK.
+struct ImageCheck {
+  bool exists = false;
+  uint64_t interval_ms = 0;  // 0 is Docker's default
+  bool has_start_period = false;
+  bool has_start_interval = false;
+  bool operator==(const ImageCheck&) const = default;
+};
 
 // One version of an application. What it deploys never changes, but for the mounts of app/volumes/image_volumes.h.
 // Before 0.4.0, it may lack the members from `secrets`.
@@ -50,7 +58,7 @@ struct AppVersion {
   // The services whose replicas share their volumes without a label. The swarm leader sets it with the images.
   std::set<std::string> sharing = {};
   std::set<std::string> first_starts = {};                // the services that get time to fill a new volume
-  std::set<std::string> quick_checks = {};                // the public ones that are checked often during a start
+  std::map<std::string, ImageCheck> start_checks = {};    // of the services that get app/versions/start_checks.h
   std::map<std::string, VolumePaths> image_volumes = {};  // by image with its digest; an unknown one has no entry
   std::map<std::string, int64_t> looked_up = {};          // when a service got its digest, in seconds since 1970
   // In Base64, as the files are: the texts in them that came from variables such as DB_PASSWORD. 0.4.0 stored none.
@@ -204,6 +212,7 @@ struct AppRecord {
   // The services that a rollback leaves on their new definition. nullopt until it has chosen them.
   std::optional<std::set<std::string>> kept = {};
   std::set<std::string> reverted = {};  // the services with a volume that it gives an older image
+  std::set<std::string> hosts = {};     // its public names, for a swarm that has lost its services
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;
@@ -217,6 +226,7 @@ struct Notification {
   std::string id;
 };
 
+void describe(Fields& fields, ImageCheck& check);
 void describe(Fields& fields, AppVersion& version);
 void describe(Fields& fields, ProjectOrigin& origin);
 void describe(Fields& fields, DesiredApp& desired);

@@ -69,6 +69,10 @@ std::string to_string(AppState state) {
   return kAppStates.at(static_cast<size_t>(state));
 }
 
+std::string StoppingTask::text() const {
+  return name + " on " + instance + " to stop, for up to " + elapsed_text(grace);
+}
+
 uint64_t AppReport::running() const {
   uint64_t sum = 0;
   for (const ServiceView& each : services) sum += each.phase == ServicePhase::kDone ? 0 : each.running;
@@ -99,7 +103,8 @@ bool AppReport::is_overdue(int64_t now) const {
     limit += each.watch;
     if (migrates && each.phase == ServicePhase::kIdle && each.schedule.empty()) limit += each.timeout;
   }
-  return (state == AppState::kDeploying || state == AppState::kRemoving) && now - since > whole_seconds(limit);
+  return (state == AppState::kDeploying || state == AppState::kRemoving) && stopping.empty() &&
+         now - since > whole_seconds(limit);
 }
 
 uint64_t AppReport::desired() const {
@@ -135,9 +140,16 @@ void describe(Fields& fields, ServiceView& service) {
   fields.optional("commands", service.commands);
   fields.optional("separate_volumes", service.separate_volumes);
   fields.optional("registry_error", service.registry_error);
+  fields.optional("awaits", service.awaits);
   if (fields.is_reading()) service.timeout = kRunTimeout;
   if (fields.is_reading() || service.watch > Duration{0}) fields.always("watch", AsSeconds{service.watch});
   if (fields.is_reading() || service.phase == ServicePhase::kIdle) fields.always("timeout", AsSeconds{service.timeout});
+}
+
+void describe(Fields& fields, StoppingTask& task) {
+  fields.required("task", task.name);
+  fields.always("instance", task.instance);
+  fields.always("stop_grace_period", AsSeconds{task.grace});
 }
 
 void describe(Fields& fields, AppReport& app) {
@@ -165,6 +177,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.optional("awaited_volumes", app.awaited_volumes);
   fields.optional("cut_off_volumes", app.cut_off_volumes);
   fields.optional("waiting", app.waiting);
+  fields.optional("stopping", app.stopping);
   describe_stop(fields, app);
   fields.optional("rejected_secrets", app.rejected_secrets);
   fields.optional("lost_listing", app.has_lost_listing);

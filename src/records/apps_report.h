@@ -74,6 +74,7 @@ struct ServiceView {
   std::map<std::string, std::string> commands;  // that settle some of the warnings, by code
   std::set<std::string> separate_volumes;       // of which its replicas would each get a copy
   std::string registry_error;                   // of the deploy that has kept its digest, or has found none
+  std::string awaits = {};                      // what a task that has started must do before it counts as running
   // The report leaves out the rest.
   std::optional<CrashLoop> crash_loop;  // the latest, however old
   std::string last_error;               // of a task of this version
@@ -104,6 +105,16 @@ inline constexpr const char* kServerDone = "server_done";      // it is done, bu
 inline constexpr const char* kOneAddress = "one_address";      // it is public, and listens on one of its addresses
 inline constexpr const char* kCutOff = "first_start_cut_off";  // its volume may be half filled
 }  // namespace warning_code
+
+// A task that was told to stop, and is within its stop_grace_period.
+struct StoppingTask {
+  std::string name;  // "worker.1"
+  std::string instance;
+  Duration grace{0};
+
+  // Returns "worker.1 on i-1 to stop, for up to 20m00s".
+  std::string text() const;
+};
 
 // What keeps an application from running. Only a restore or a deploy ends kHalfRestored.
 enum class StopCause : uint8_t { kNone, kJob, kHalfRestored };
@@ -136,6 +147,7 @@ struct AppReport {
   std::string undo = {};                       // the command that ends kHalfRestored
   std::set<std::string> kept_services = {};    // that the rollback has left on their new definition
   std::set<std::string> cut_off_volumes = {};  // whose first start was cut off
+  std::vector<StoppingTask> stopping = {};
 
   // These two count tasks, without those of the services that are done.
   uint64_t running() const;

@@ -7,7 +7,7 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kLeavingWords = {"", "scale-in", "spot", "reboot", "disk"};
+constexpr std::array kLeavingWords = {"", "scale-in", "spot", "reboot", "disk", "finishing"};
 
 }  // namespace
 

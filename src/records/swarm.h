@@ -49,8 +49,8 @@ struct SwarmState {
   bool operator==(const SwarmState&) const = default;
 };
 
-// The reason why a node is being drained.
-enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot, kDisk };
+// The reason why a node is being drained. With kFinishing, it is only paused: see node/worker/task_finisher.h.
+enum class Leaving : uint8_t { kNo, kScaleIn, kSpot, kReboot, kDisk, kFinishing };
 
 // The swarm membership that a node reports for its engine.
 struct SwarmMembership {

@@ -1,6 +1,6 @@
 """The drill's two applications. notes is Django with PostgreSQL, a WebSocket server, a schedule, and Redis on a local
-volume. shop is not listed. It has a plain web server, and uploads: a writer and a reader on one volume, and a database
-on another."""
+volume. shop is not listed. It has a web server without a health check, and uploads: a writer and a reader on one
+volume, and a database on another."""
 
 import pathlib
 from typing import Any
@@ -73,6 +73,7 @@ def shop(version: str, broken: str = "") -> Compose:
     """Its only way to break is an image of the cluster's registry, for which it has no login."""
     compose = uploads_site.compose(is_public=True)
     compose["services"] |= public_shop.compose(int(version))["services"]
+    del compose["services"]["web"]["healthcheck"]
     if broken:
         compose["services"]["web"]["image"] = f"{REGISTRY}/lab/notes:private"
     return compose

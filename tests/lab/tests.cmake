@@ -7,7 +7,7 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
-  Cloned FromSource ComposeUp Endings Cancelling Surviving Drill)
+  Cloned FromSource ComposeUp Endings Cancelling Surviving Drill OrdinaryFiles)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.

@@ -178,7 +178,7 @@ class ClusterTest(unittest.TestCase):
                 "CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo")),
             *((f"autoscaling:{action}", f"{groups}-worker") for action in ("SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup")),
             *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*")),
-            ("autoscaling:RecordLifecycleActionHeartbeat", f"{groups}-etcd"),
+            *(("autoscaling:RecordLifecycleActionHeartbeat", f"{groups}-{role}") for role in ("etcd", "worker", "admiral")),
             *(("autoscaling:SetInstanceHealth", f"{groups}-{role}") for role in ("etcd", "worker", "admiral")),
             *(("autoscaling:CompleteLifecycleAction", f"{groups}-{role}") for role in ("etcd", "worker", "admiral"))})
         self.assertEqual(allowed["worker"], applications | {

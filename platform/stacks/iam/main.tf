@@ -238,14 +238,8 @@ locals {
       {
         Sid      = "LeaveBeforeTermination"
         Effect   = "Allow"
-        Action   = ["autoscaling:CompleteLifecycleAction"]
+        Action   = ["autoscaling:CompleteLifecycleAction", "autoscaling:RecordLifecycleActionHeartbeat"]
         Resource = [for role in local.has_containers ? ["etcd", "worker", "admiral"] : ["etcd"] : "${local.groups}-${role}"]
-      },
-      {
-        Sid      = "WaitForSuccessor"
-        Effect   = "Allow"
-        Action   = ["autoscaling:RecordLifecycleActionHeartbeat"]
-        Resource = ["${local.groups}-etcd"]
       },
       {
         Sid      = "ReplaceFailedNodes"

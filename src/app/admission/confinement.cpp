@@ -7,6 +7,7 @@
 
 #include "app/admission/allow_list.h"
 #include "app/node_services.h"
+#include "app/versions/start_checks.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "base/try.h"
@@ -21,10 +22,9 @@ using Json = nlohmann::json;
 
 // A rendering has these of terrace's labels. The leader alone sets the others, on services that it treats specially.
 constexpr const char* kServiceLabels =
-    "alarm backup colocate deploy disposable.paths dns_opt done done-in expose fingerprint held https https.redirect "
-    "https.timeout "
-    "idle lock login migration needs rebalance registry-error retries schedule selinux supervised timeout version "
-    "watch";
+    "alarm backup colocate deploy disposable.paths dns_opt done done-in done-server expose fingerprint finishes held "
+    "https https.allow https.password https.redirect https.timeout idle lock login migration needs rebalance "
+    "registry-error retries schedule selinux supervised timeout version watch";
 constexpr const char* kLocalLogDrivers = "json-file local journald none";
 constexpr const char* kOfAnother = " of another application";
 constexpr const char* kContainer = "TaskTemplate.ContainerSpec";
@@ -227,7 +227,8 @@ class Confinement {
         .allow("networks.*", "aliases")
         .allow("", "ports", forbidden_port)
         .allow("ports", "mode protocol published target")
-        .allow("", "volumes", [](const Json& mount) { return forbidden_mount(mount, "type", "source"); })
+        .allow("", "volumes",
+               [](const Json& mount) { return mount == probe_mount() ? "" : forbidden_mount(mount, "type", "source"); })
         .allow("volumes", "consistency read_only source target type")
         .allow("volumes.tmpfs", "size")
         .allow("volumes.volume", "nocopy subpath");

@@ -7,6 +7,7 @@
 #include <re2/re2.h>
 
 #include "app/versions/pairs.h"
+#include "app/versions/start_checks.h"
 #include "base/duration.h"
 #include "base/json_fields.h"
 #include "base/text.h"
@@ -25,8 +26,6 @@ using Json = nlohmann::json;
 constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
 constexpr const char* kKeepaliveSeconds = "300";
 constexpr int kFirstStartMinutes = 30;
-constexpr const char* kUsualInterval = "30s";  // Docker's default
-constexpr std::chrono::seconds kStartInterval{2};
 
 // Returns all that Docker would replace a service's tasks for.
 Json task_of(const AppVersion& version, const Composition& composition, const std::string& name) {
@@ -123,22 +122,6 @@ void set_restart(const AppService& typed, bool may_end, Json& service) {
   }
 }
 
-// A public task gets no request before its first check. Other services keep their interval: a quick pg_isready would
-// find the temporary server of PostgreSQL's first start.
-bool needs_quick_checks(const AppService& typed, const Json& service) {
-  const Json& check = object_at(service, "healthcheck");
-  return typed.labels.contains(compose::kHttpsLabel) && has_health_check(service) &&
-         !check.contains("start_interval") &&
-         parse_duration(check.value("interval", kUsualInterval)).value_or(Duration{0}) > kStartInterval;
-}
-
-// Docker counts no failure in the start period, and this one ends when the first check was due.
-void add_quick_checks(Json& service) {
-  Json& check = service["healthcheck"];
-  check.emplace("start_period", check.value("interval", kUsualInterval));
-  check["start_interval"] = std::to_string(kStartInterval.count()) + "s";
-}
-
 // Without a test, Docker adds the setting to the image's own HEALTHCHECK, if it has one.
 void add_time_for_first_start(Json& service) {
   const Json& check = object_at(service, "healthcheck");
@@ -159,7 +142,7 @@ void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running) {
   next.defaults.clear();
   next.ending.clear();
-  next.quick_checks.clear();
+  next.start_checks.clear();
   std::map<const ReadVersion*, AppServices> services_of;
   for (const auto& [name, version] : running) {
     if (!services_of.contains(version)) services_of[version] = read_services(version->composition);
@@ -171,9 +154,8 @@ void choose_defaults(AppVersion& next, const Composition& composition,
     const bool is_same = !is_new && has_same_task(*before, next, composition, name);
     if (is_same && !before->version.defaults.contains(name)) continue;
     next.defaults.insert(name);
-    if ((!is_same || before->version.quick_checks.contains(name)) &&
-        needs_quick_checks(service, composition.document.at("services").at(name)))
-      next.quick_checks.insert(name);
+    if (is_same && before->version.start_checks.contains(name) && needs_start_check(composition, name, service))
+      next.start_checks[name] = before->version.start_checks.at(name);
     if (!service.restart &&
         (is_new || before->version.ending.contains(name) || services_of.at(before).at(name).restart))
       next.ending.insert(name);
@@ -184,11 +166,12 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
   for (const auto& [name, typed] : read_services(composition)) {
     if (!version.defaults.contains(name)) continue;
     Json& service = composition.document["services"][name];
+    if (version.start_checks.contains(name) && needs_start_check(composition, name, typed))
+      add_start_check(typed, version.start_checks.at(name), service);
     add_own_names(app, name, typed, composition);
     add_keepalive(typed, service);
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
-    if (version.quick_checks.contains(name)) add_quick_checks(service);
     if (version.first_starts.contains(name)) add_time_for_first_start(service);
   }
 }
@@ -196,8 +179,9 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
 Composition with_shown_defaults(const std::string& app, Composition composition) {
   for (const auto& [name, typed] : read_services(composition)) {
     add_own_names(app, name, typed, composition);
-    if (Json& service = composition.document["services"][name]; needs_quick_checks(typed, service))
-      add_quick_checks(service);
+    Json& service = composition.document["services"][name];
+    if (object_at(service, "healthcheck").contains("test") && needs_start_check(composition, name, typed))
+      add_start_check(typed, {}, service);
   }
   return composition;
 }

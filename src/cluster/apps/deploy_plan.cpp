@@ -8,6 +8,7 @@
 #include "app/admission/admission.h"
 #include "app/public_hosts.h"
 #include "app/render/description.h"
+#include "app/stop_order.h"
 #include "app/volumes/digests.h"
 #include "app/volumes/image_volumes.h"
 #include "app/volumes/replicas.h"
@@ -116,6 +117,7 @@ class DeployChecks {
     TRY(check_lost_listing());
     TRY(check_private_hosts());
     for (const auto& [name, warning] : app::separate_copies_warnings(app_.name, next, scales_)) warn(warning);
+    for (const std::string& each : app::cut_grace_warnings(next, apps_.cluster.values.has_spot_workers())) warn(each);
     warn_of_volumes();
     warn_of_opened_hosts();
     TRY(check_stored_secrets());

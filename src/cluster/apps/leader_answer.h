@@ -19,19 +19,19 @@ struct Asking {
 template <typename Request, typename Answer>
 Result<Answer> ask_leader(Apps& apps, Asking& asking, const Record<Request>& requests, const Request& request,
                           const Record<Answer>& answers) {
-  constexpr Duration kInterval = std::chrono::milliseconds(500);
   Loop& loop = apps.cluster.loop;
   const std::string id = apps.cluster.random.uuid();
   TRY(apps.run("Requesting " + asking.subject, requests.of(id).write(apps.store(), request)));
   TRY(apps.run("Requesting " + asking.subject, kAppsNotification.write(apps.store(), {id})));
   if (!std::exchange(asking.has_woken, true)) wake_etcd_nodes(apps.cluster);
   std::optional<Answer> answer;
-  const WaitOptions wait{.interval = kInterval,
+  const WaitOptions wait{.interval = std::chrono::milliseconds(40),
+                         .max_interval = std::chrono::milliseconds(500),
                          .timeout = asking.timeout,
                          .timed_out = {Error::kTimeout, "The swarm is not responding",
                                        "No manager has sent " + asking.subject + " in " + elapsed_text(asking.timeout) +
                                            ". To see why, run \"terrace status\"."}};
-  pause(loop, apps.reporter, kInterval);
+  pause(loop, apps.reporter, wait.interval);
   const Status<> waited = wait_until(loop, apps.reporter, wait, [&]() -> Result<Poll> {
     answer = TRY(apps.run("Reading " + asking.subject, answers.of(id).read(apps.store()))).value;
     return answer ? Poll::kDone : Poll::kWaiting;

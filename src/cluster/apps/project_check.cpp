@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "app/admission/admission.h"
+#include "app/stop_order.h"
 #include "app/volumes/replicas.h"
 #include "cluster/account/listed_applications.h"
 #include "cluster/apps/apps.h"
@@ -63,6 +64,9 @@ Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variab
   TRY(app::admit(app.name, app.package.composition, facts));
   for (const auto& [name, warning] : app::separate_copies_warnings(app.name, app.package.composition, none))
     app.package.warnings.push_back(warning);
+  std::ranges::move(app::behind_proxy_warnings(app.package.composition), std::back_inserter(app.package.warnings));
+  std::ranges::move(app::cut_grace_warnings(app.package.composition, values != nullptr && values->has_spot_workers()),
+                    std::back_inserter(app.package.warnings));
   TRY(check_as_listed(app, values));
   // A deploy leaves a network or a port alone that the application has already.
   app::TakenAddresses taken = taken_addresses(values == nullptr ? Values() : *values);

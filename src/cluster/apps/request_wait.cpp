@@ -9,6 +9,7 @@
 #include "cluster/apps/logs.h"
 #include "cluster/pending_requests.h"
 #include "cluster/wait.h"
+#include "docker/task_spec.h"
 
 namespace terrace::cluster {
 
@@ -49,7 +50,9 @@ class RequestWait {
   Result<Poll> poll() {
     const AppsReport report = TRY(apps_.report());
     const AppReport* app = find_app(report, app_);
+    bool has_own_limit = false;
     if (app != nullptr && app->request == request_) {
+      has_own_limit = show_stopping_tasks(*app);
       show_services(*app);
       if (shows_output_ && app->state != AppState::kRemoving) show_failed_tasks(*app);
       if (app->is_ended) ended = *app;
@@ -75,7 +78,7 @@ class RequestWait {
     const std::string cause = follow_queue(report);
     apps_.reporter.progress(
         waiting_.empty() && !cause.empty() ? cause : "Waiting for " + (waiting_.empty() ? "the swarm" : waiting_));
-    return Poll::kWaiting;
+    return has_own_limit ? Poll::kProgress : Poll::kWaiting;
   }
 
   std::optional<AppReport> ended;
@@ -140,6 +143,17 @@ class RequestWait {
     });
   }
 
+  // Returns whether there is one with a long grace period.
+  bool show_stopping_tasks(const AppReport& app) {
+    stopping_.clear();
+    for (const StoppingTask& task : app.stopping) {
+      if (task.grace <= kUsualStopGrace) continue;
+      stopping_.insert(service_of_task(task.name));
+      say_once(task.text(), "Waiting for " + task.text());
+    }
+    return !stopping_.empty();
+  }
+
   // Reports a line for each service that became ready and for each task that failed.
   void show_services(const AppReport& app) {
     waiting_.clear();
@@ -166,7 +180,10 @@ class RequestWait {
                  each.phase == ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
       } else {
         waiting_ += (waiting_.empty() ? "" : ", ") + fmt::format("{} ({})", each.name, count);
-        if (!each.why.empty()) say_once(each.name + each.why, each.name + ": " + each.why);
+        // A new task may have to wait for the old one's volume.
+        for (const std::string& why : {stopping_.contains(each.name) ? "" : each.why, each.awaits}) {
+          if (!why.empty()) say_once(each.name + why, each.name + ": " + why);
+        }
       }
     }
   }
@@ -182,6 +199,7 @@ class RequestWait {
   Duration started_;
   std::string waiting_;
   std::set<std::string> printed_;
+  std::set<std::string> stopping_;  // services
   WaitNotes notes_;
   bool needs_gap_ = false;  // after the lines of a task
 };

@@ -307,6 +307,7 @@ class Roll {
 
   Result<RollStep> next_step() {
     TRY(disks_.widen_when_due());
+    if (std::optional<RollStep> wait = wait_for_stopping_task(view_)) return *wait;
     if (std::optional<RollStep> wait = TRY(disks_.follow_handover(losses_))) return *wait;
     if (record_.handover) return fail_after_hand_back();
     view_.has_handovers = disks_.has_handovers();
@@ -361,7 +362,7 @@ class Roll {
     if (is_new) reporter_.event({{"type", "wait"}, {"why", reason_}}, "  waiting: " + reason_);
     report_failed_launches();
     wait_.timeout = options_.timeout.value_or(new_nodes(view_, true).empty() ? kFirstNodeTimeout : kProgressTimeout);
-    if (step.awaits_run) wait_.timeout = Duration::max();  // the run has a timeout of its own
+    if (step.awaits_run) wait_.timeout = Duration::max();  // a run and a stop have timeouts of their own
     return is_new ? Poll::kProgress : Poll::kWaiting;
   }
 

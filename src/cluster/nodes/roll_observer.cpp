@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/nodes/handover_step.h"
+#include "docker/task_spec.h"
 
 namespace terrace::cluster {
 
@@ -82,6 +83,7 @@ void RollObserver::update_applications(RollView& view, const RollFacts& facts) {
   view.with_tasks.clear();
   view.prepared.reset();
   view.with_runs.clear();
+  view.stopping.clear();
   if (!facts.apps) return;
   const AppsReport& report = *facts.apps;
   const bool is_recent = is_recent_report(report.time, std::chrono::seconds(facts.reports.now_s));
@@ -96,6 +98,9 @@ void RollObserver::update_applications(RollView& view, const RollFacts& facts) {
   for (const AppReport& app : report.applications) {
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
       if (is_recent && run.is_active()) view.with_runs[run.instance] = run.service + " of " + app.name;
+    }
+    for (const StoppingTask& task : app.stopping) {
+      if (is_recent && task.grace > kUsualStopGrace) view.stopping[task.instance] = app.name + "'s " + task.text();
     }
     const uint64_t before = tasks_before_.emplace(app.name, app.running()).first->second;
     if (app.running() < std::min(before, app.desired())) view.short_of_tasks.push_back(app.name);

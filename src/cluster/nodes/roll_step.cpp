@@ -195,6 +195,14 @@ std::vector<std::string> new_nodes(const RollView& view, bool ready) {
   return found;
 }
 
+std::optional<RollStep> wait_for_stopping_task(const RollView& view) {
+  for (const Node& node : view.group.nodes) {
+    if (view.stopping.contains(node.id) && (is_going(view, node) || view.in_handover.contains(node.id)))
+      return RollStep{RollStep::Kind::kWait, {}, "for " + view.stopping.at(node.id), 0, true};
+  }
+  return std::nullopt;
+}
+
 RollStep next_roll_step(const RollView& view) {
   const Group& group = view.group;
   for (const char* process : {"Launch", "Terminate"}) {

@@ -33,6 +33,7 @@ struct RollView {
   // The instances on which the global services have started, if there are any.
   std::optional<std::set<std::string>> prepared;
   std::map<std::string, std::string> with_runs;  // a run on each instance that has one: "report of shop"
+  std::map<std::string, std::string> stopping;   // StoppingTask::text() of a task on each instance that has one
   std::vector<std::string> to_go;                // instances that are to be replaced though they are up to date
   std::vector<std::string> asked;      // instances whose end was already asked for, and that may still be listed
   std::set<std::string> without_disk;  // instances that have given their data disk away, and run no Docker
@@ -77,5 +78,8 @@ std::vector<std::string> new_nodes(const RollView& view, bool ready);
 // quorum. A node that was not seen to work counts as missing. No node goes while the tasks of the one before have not
 // started elsewhere.
 RollStep next_roll_step(const RollView& view);
+
+// Returns the wait for a task on an old node that is within its grace period, if there is one.
+std::optional<RollStep> wait_for_stopping_task(const RollView& view);
 
 }  // namespace terrace::cluster

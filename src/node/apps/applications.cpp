@@ -1,10 +1,15 @@
 #include "node/apps/applications.h"
 
+#include <fmt/ranges.h>
+
 #include "app/admission/image_fit.h"
+#include "base/age.h"
+#include "base/json_fields.h"
 #include "node/apps/runs/secret_users.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/stalled_updates.h"
+#include "node/apps/tasks/stopping.h"
 #include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
 
@@ -63,7 +68,7 @@ Applications::Applications(const Parts& parts)
       logs_(parts.clock, tasks_, parts.store, parts.docker, observed_,
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
       output_(
-          {parts.clock, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
+          {parts.loop, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
       digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(),
                 parts.settings.cluster, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
@@ -162,6 +167,7 @@ Task<void> Applications::change_applications(bool was_busy) {
   if (!was_busy) co_await run_stage("the tasks that have ended", endings_.reconcile(data_.held_apps()));
   if (!was_busy && stacks_.is_current())
     co_await run_stage("the applications", deployer_.reconcile(runs, inbox_.for_deploys(), proxies()));
+  co_await run_stage("telling the workers which tasks to wait for", announce_waits());
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
     if (stacks_.was_read()) co_await run_stage("updating registry logins", logins_.reconcile());
@@ -179,10 +185,30 @@ Task<Status<>> Applications::announce_routes() {
   std::optional<std::string> routes;
   // Public services show that HTTPS was on. If its settings are deleted, their requests go on.
   Routes all = routes_of(observed_.docker().services);
+  add_lost_routes(observed_.records(), all);
   CO_TRY(co_await add_maintenance(all));
   if (!stacks_.settings().https.domain.empty() || !all.empty()) routes = routes_text(all);
   routes_id_ = routes ? routes_id(*routes) : "";
   co_return co_await announce(etcd_, endpoint_, kRoutesKey, std::move(routes));
+}
+
+// A request that is accepted counts already, so that the proxies hold before a task stops.
+Task<Status<>> Applications::announce_waits() {
+  std::set<std::string> changing;
+  for (const auto& [app, record] : observed_.records()) {
+    const DesiredApp* desired = desired_.find(app);
+    if (desired != nullptr && !desired->is_removed && !record.good.version.empty() &&
+        (!has_ended(record.phase) || desired->request != record.request))
+      changing.insert(app);
+  }
+  const std::set<std::string> held = held_routes(observed_.docker().services, changing);
+  std::optional<std::string> routes, services;
+  if (!held.empty()) routes = fmt::format("{}", fmt::join(held, " "));
+  nlohmann::json seconds;
+  for (const auto& [name, time] : finishing_services(observed_.docker().services)) seconds[name] = whole_seconds(time);
+  if (!seconds.empty()) services = json_text(seconds);
+  CO_TRY(co_await announce(etcd_, endpoint_, kHeldRoutesKey, std::move(routes)));
+  co_return co_await announce(etcd_, endpoint_, kFinishingKey, std::move(services));
 }
 
 // An application whose request can't be read stays as it was announced.

@@ -86,6 +86,7 @@ class Applications {
   void add_unreadable(AppsReport& report) const;
   Task<Status<>> publish();
   Task<Status<>> announce_routes();
+  Task<Status<>> announce_waits();
   Task<Status<>> add_maintenance(Routes& routes);
   ProxyStates proxies() const { return proxy_states(observed_.docker().nodes, observed_.reports(), routes_id_); }
   void reconcile_databases(bool was_deploying);

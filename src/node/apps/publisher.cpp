@@ -56,6 +56,7 @@ AppsReport build_report(const DesiredState& desired, const ObservedState& observ
     const AppRecord* record = observed.record(name);
     report.applications.push_back(report_of(name, has_request ? *desired.find(name) : DesiredApp(),
                                             record ? *record : record_from(services), services));
+    report.applications.back().stopping = observed.stopping(name);
   }
   for (const Service& service : observed.docker().services) {
     if (!lacks_lock(service)) continue;

@@ -57,6 +57,12 @@ frontend health
   http-request return status 200 content-type text/plain lf-string "{servers}\n" if {{ path {servers_path} }}
   http-request return status {status} content-type text/plain string {id}
 
+frontend admin
+  bind unix@{admin_socket} mode 600
+  option httpclose
+  stats uri /
+  stats admin if TRUE
+
 frontend public
   bind :{port}
   # Neither the query nor a header: they can have secrets. node/proxy/request_log.h reads these lines.
@@ -100,6 +106,17 @@ constexpr const char* kPlainMaintenancePage =
 constexpr const char* kProxyServers =
     "  server-template {service}. 64 tasks.{app}_{service}.{network}:{port} resolvers docker resolve-prefer ipv4 "
     "init-addr none\n";
+
+// Nothing listens on that port. So HAProxy tries again each second, with a task as soon as there is one. Only this
+// server has limits, so connslots is positive if it is alone, and -1 if there is a task.
+constexpr const char* kProxyHold = R"(  server {server} 127.0.0.1:1 backup maxconn 8000 maxqueue 1{state}
+  acl crowded be_conn gt 1000
+  acl crowded fe_conn(public) gt 6000
+  http-request return status 503 hdr Retry-After 5 if crowded {{ connslots gt 0 }}
+  .if version_atleast(3.1)
+  http-request set-retries 30 if {{ srv_is_up({server}) }}
+  .endif
+)";
 
 // "/api" matches /api and /api/users, and not /apiary.
 constexpr const char* kProxyPath =
@@ -168,7 +185,7 @@ std::string private_paths_text(const std::string& name, const Routes& routes) {
   return text;
 }
 
-std::string backend_text(const std::string& name, const Routes& routes) {
+std::string backend_text(const std::string& name, const Routes& routes, bool is_held) {
   const Route& route = routes.at(name);
   if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
   std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
@@ -179,6 +196,7 @@ std::string backend_text(const std::string& name, const Routes& routes) {
     text += fmt::format(kProxyMaintenance,
                         proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));
   if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
+  text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("state", is_held ? "" : " disabled"));
   for (const auto& [service, port] : route.ports)
     text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
                         fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
@@ -188,8 +206,8 @@ std::string backend_text(const std::string& name, const Routes& routes) {
 std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   std::string servers, paths, backends;
   for (const auto& [name, route] : config.routes) {
-    if (route.redirect.empty()) servers += fmt::format("{}=%[nbsrv(host.{})] ", name, backend_name(name));
-    backends += backend_text(name, config.routes);
+    if (route.has_service()) servers += fmt::format("{}=%[connslots({}),neg] ", name, proxy_backend(name));
+    backends += backend_text(name, config.routes, config.held.contains(name));
   }
   // The longer of two paths comes first.
   for (const auto& [name, route] : std::views::reverse(config.routes)) {
@@ -200,20 +218,25 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   }
   return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
                      fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
-                     fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths)) +
+                     fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths),
+                     fmt::arg("admin_socket", kProxyAdminSocket)) +
          backends;
 }
 
 }  // namespace
 
 std::string ProxyConfig::id() const {
-  return hex_encode(sha256(proxy_text(*this, "")).substr(0, 8));
+  return hex_encode(sha256(proxy_text({routes, is_ready}, "")).substr(0, 8));
+}
+
+std::string proxy_backend(const std::string& route) {
+  return "host." + backend_name(route);
 }
 
 std::set<std::string> hosts_without_servers(const std::string& response) {
   std::set<std::string> hosts;
   for (const std::string& entry : split(response, ' ')) {
-    if (entry.ends_with("=0")) hosts.insert(entry.substr(0, entry.find('=')));
+    if (entry.ends_with("=0") || entry.find("=-") != std::string::npos) hosts.insert(entry.substr(0, entry.find('=')));
   }
   return hosts;
 }

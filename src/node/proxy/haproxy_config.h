@@ -8,15 +8,22 @@
 namespace terrace::node {
 
 struct ProxyConfig {
-  Routes routes;          // as parse_routes() accepts them
-  bool is_ready = false;  // the load balancer's health check succeeds
+  Routes routes;                    // as parse_routes() accepts them
+  bool is_ready = false;            // the load balancer's health check succeeds
+  std::set<std::string> held = {};  // the routes that begin with their kHoldServer switched on; no part of id()
 
   // The health check responds with this, which shows the configuration that HAProxy has loaded.
   std::string id() const;
   std::string text() const;
 };
 
-// At this path of its health port, a proxy tells how many servers it has for each host.
+// The proxy's statistics page, which also switches servers. Only the container's own processes and root reach it.
+inline constexpr const char* kProxyAdminSocket = "/dev/shm/admin.sock";
+// While this server of a route is on, a request waits for another one.
+inline constexpr const char* kHoldServer = "held";
+std::string proxy_backend(const std::string& route);
+
+// At this path of its health port, a proxy tells whether it has servers for each host.
 inline constexpr const char* kProxyServersPath = "/servers";
 std::set<std::string> hosts_without_servers(const std::string& response);
 

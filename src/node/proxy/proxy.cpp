@@ -1,5 +1,7 @@
 #include "node/proxy/proxy.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/age.h"
@@ -34,6 +36,7 @@ std::string first_alert(const DockerError& error) {
 Task<void> Proxy::run() {
   changed_ = parts_.loop.clock().monotonic();
   may_exist_ = parts_.files.exists(join_path(parts_.folder, kLoadedFile));
+  parts_.loop.spawn(holds_.run());
   while (true) {
     const Result<bool> acted = co_await catch_exceptions(pass());
     warnings_.check("the proxy", acted);
@@ -48,7 +51,7 @@ std::optional<std::set<std::string>> Proxy::served_routes() const {
   if (!knows_routes_) return std::nullopt;
   std::set<std::string> names;
   for (const auto& [name, route] : view_.routes.value_or(Routes())) {
-    if (route.redirect.empty() && !route.maintenance) names.insert(name);
+    if (route.has_service() && !route.maintenance) names.insert(name);
   }
   return names;
 }
@@ -160,6 +163,7 @@ Task<Status<>> Proxy::observe() {
     loaded_routes_.clear();
   } else if (view_.routes && health->config == ProxyConfig{*view_.routes, true}.id()) {
     loaded_routes_ = routes_id(accepted_);
+    view_.loaded = view_.routes;
   } else if (loaded_routes_.empty()) {
     loaded_routes_ = "unknown";
   }
@@ -168,6 +172,10 @@ Task<Status<>> Proxy::observe() {
   if (state(health) != state(view_.health)) changed_ = now;
   view_.health = std::move(health);
   view_.unchanged = now - changed_;
+  const bool is_holding =
+      std::ranges::any_of(unserved_, [&](const auto& each) { return holds_.routes().contains(each); });
+  holds_since_ = is_holding ? std::optional(holds_since_.value_or(now)) : std::nullopt;
+  view_.holding = is_holding ? std::optional(now - *holds_since_) : std::nullopt;
   if (view_.reload) view_.reload->age = now - reloaded_;
   if (view_.trial) view_.trial->age = now - tried_;
   if (view_.is_running && !unconfirmed_networks_.empty()) co_await inspect_failed_connections();
@@ -291,7 +299,8 @@ Words Proxy::haproxy_command(Words options, const std::string& file) const {
   return options;
 }
 
-Status<> Proxy::write_config(const std::string& file, const ProxyConfig& config) {
+Status<> Proxy::write_config(const std::string& file, ProxyConfig config) {
+  config.held = holds_.routes();
   Status<FileError> written = parts_.files.make_directories(parts_.folder, 0755);
   if (written.ok()) written = parts_.files.write_atomic(join_path(parts_.folder, file), config.text(), 0644);
   if (!written.ok()) return Failure{written.error().message};

@@ -12,6 +12,7 @@
 #include "base/loop.h"
 #include "node/etcd/etcd_client.h"
 #include "node/proxy/proxy_step.h"
+#include "node/proxy/request_holds.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
 
@@ -70,7 +71,7 @@ class Proxy {
   Task<Status<>> stop();
   Task<Status<>> docker(std::vector<std::string> arguments);
   std::vector<std::string> haproxy_command(std::vector<std::string> options, const std::string& file) const;
-  Status<> write_config(const std::string& file, const ProxyConfig& config);
+  Status<> write_config(const std::string& file, ProxyConfig config);
 
   struct Attempt {
     Duration time{0};  // monotonic
@@ -90,7 +91,10 @@ class Proxy {
   std::set<std::string> unconfirmed_networks_;  // failed ones, until Docker has said whether it has recorded them
   std::set<std::string> unserved_;
   std::string loaded_routes_;
-  std::string error_;  // of the last step
+  std::string error_;                    // of the last step
+  std::optional<Duration> holds_since_;  // the start of ProxyView::holding
+  RequestHolds holds_{{parts_.loop, parts_.network, parts_.docker, parts_.etcd, parts_.endpoints, parts_.log,
+                       kProxyContainer, [this] { return is_on() && view_.health.has_value(); }}};
   WarnOnce warnings_{parts_.log};
 };
 

@@ -106,7 +106,9 @@ std::string proxy_network(const std::string& app) {
 
 std::set<std::string> proxy_networks(const Routes& routes) {
   std::set<std::string> networks;
-  for (const auto& [host, route] : routes) networks.insert(proxy_network(route.app));
+  for (const auto& [host, route] : routes) {
+    if (route.has_service()) networks.insert(proxy_network(route.app));
+  }
   return networks;
 }
 

@@ -14,6 +14,8 @@
 namespace terrace::node {
 
 inline constexpr const char* kRoutesKey = "terrace/routes";
+// The names of the routes whose requests wait for a new task, separated by spaces. See node/proxy/request_holds.h.
+inline constexpr const char* kHeldRoutesKey = "terrace/held-routes";
 
 // Who may use a private route. A request must pass both parts. With neither, none passes.
 struct RouteGuard {
@@ -32,6 +34,9 @@ struct Route {
   std::optional<std::string> maintenance = {};  // while it is on: Maintenance::page
   std::optional<RouteGuard> guard = {};
   bool operator==(const Route&) const = default;
+
+  // A route without a service answers 503: the swarm has lost its application, and gets it again.
+  bool has_service() const { return !ports.empty(); }
 };
 using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"
 

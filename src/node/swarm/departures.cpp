@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "app/stop_order.h"
 #include "base/json_fields.h"
 #include "docker/labels.h"
 #include "docker/swarm_task.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr Duration kDrainTakesEffect = std::chrono::seconds(10);
 constexpr Duration kReleaseInterval = std::chrono::seconds(10);
+constexpr Duration kHeartbeatInterval = std::chrono::minutes(1);  // a hook ends after five
 constexpr int kMaxReleasesOfAPass = 50;  // each takes two requests to AWS, and the applications wait meanwhile
 
 }  // namespace
@@ -52,13 +54,17 @@ Task<Result<bool>> has_runs(DockerEngine& docker) {
   co_return !running->empty();
 }
 
-Task<Result<bool>> Departures::has_tasks(std::vector<std::string> entries) {
+// Returns the longest grace period of the tasks that are still there, or nullopt without any.
+Task<Result<std::optional<Duration>>> Departures::time_for_tasks(std::vector<std::string> entries) {
   const std::string path = docker_path("/tasks", {{"node", entries}});
   const DockerEngine::Response tasks = co_await docker_.get(path);
   if (!tasks.ok()) co_return Failure{tasks.error().message};
-  co_return std::ranges::any_of(parse_tasks(*tasks), [](const SwarmTask& task) {
-    return task.state == TaskState::kRunning || task.state == TaskState::kStarting;
-  });
+  std::optional<Duration> longest;
+  for (const SwarmTask& task : parse_tasks(*tasks)) {
+    if (task.state == TaskState::kRunning || task.state == TaskState::kStarting)
+      longest = std::max(longest.value_or(Duration{0}), std::min(task.spec.stop_grace, kLongestDrain));
+  }
+  co_return longest;
 }
 
 std::vector<Departure> departures_in(const SwarmView& view) {
@@ -85,12 +91,19 @@ Task<Status<>> Departures::reconcile(std::vector<Departure> departures) {
   for (const Departure& each : departures) {
     Progress& mine = progress_.at(each.instance);
     if (mine.is_released || now < mine.next_release || now - mine.since <= kDrainTakesEffect) continue;
-    if (now - mine.since < SwarmPolicy{}.drain_timeout && !each.entries.empty()) {
-      const Result<bool> busy = co_await has_tasks(each.entries);
-      if (!busy.ok()) co_return Failure{busy.error()};
-      if (*busy) continue;
-    }
     LifecycleHook hook(client_, cluster_ + "-" + each.role, each.instance);
+    if (!each.entries.empty()) {
+      const Result<std::optional<Duration>> grace = co_await time_for_tasks(each.entries);
+      if (!grace.ok()) co_return Failure{grace.error()};
+      if (*grace && now - mine.since < **grace + SwarmPolicy{}.drain_timeout) {
+        if (now - std::max(mine.since, mine.extended) < kHeartbeatInterval) continue;
+        mine.extended = now;
+        const Status<> extended = co_await hook.extend();
+        if (!extended.ok())
+          log_.write(LogLevel::kWarn, "delaying the end of " + each.instance + ": " + extended.error().message);
+        continue;
+      }
+    }
     const Result<bool> released = co_await hook.try_release();
     if (!released.ok()) co_return Failure{released.error()};
     mine.is_released = *released;

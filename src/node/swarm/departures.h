@@ -37,11 +37,11 @@ class Departures {
   Departures(aws::Client& client, const Clock& clock, DockerEngine& docker, std::string cluster, Log& log)
       : client_(client), clock_(clock), docker_(docker), cluster_(std::move(cluster)), log_(log) {}
 
-  // Completes the lifecycle hooks of nodes that are drained or have reached the drain timeout.
+  // Completes the lifecycle hooks of nodes that are drained, or whose tasks have had their time. Extends the others.
   Task<Status<>> reconcile(std::vector<Departure> departures);
 
  private:
-  Task<Result<bool>> has_tasks(std::vector<std::string> entries);
+  Task<Result<std::optional<Duration>>> time_for_tasks(std::vector<std::string> entries);
 
   aws::Client& client_;
   const Clock& clock_;
@@ -52,6 +52,7 @@ class Departures {
     Duration since{0};  // when the instance began to leave
     bool is_released = false;
     Duration next_release{0};
+    Duration extended{0};
   };
   std::map<std::string, Progress> progress_;  // by instance
 };

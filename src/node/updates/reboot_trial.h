@@ -47,6 +47,7 @@ class RebootTrial {
   // Returns why the node has not passed, or an empty string.
   const std::string& trouble() const { return trouble_; }
   bool is_prepared() const { return due_ && !is_on(); }
+  bool is_for_only_node() const { return is_prepared() && !due_->has_substitute; }
   bool keeps_tasks_away() const { return is_on() && due_->has_substitute && !has_network_; }
   bool keeps_requests_away() const { return is_on() && due_->has_substitute && !due_->routes.empty(); }
 

@@ -198,6 +198,11 @@ Task<bool> DataDisk::drain(DiskOrder order) {
     for (const std::string& image : order.images) pulls.add(pull(image));
     co_await pulls.join();
   }
+  if (parts_.finish) {
+    Task<bool> finishing = parts_.finish();
+    const bool has_finished = co_await finishing;
+    if (!has_finished && phase_ == Phase::kInUse) co_return false;
+  }
   const Result<bool> is_busy = co_await has_replicated_tasks(parts_.docker);
   const Duration now = parts_.loop.clock().monotonic();
   const bool is_idle = is_busy.ok() && !*is_busy;

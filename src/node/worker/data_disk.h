@@ -51,6 +51,7 @@ class DataDisk {
     std::function<bool()> has_proxy;   // returns whether the proxy runs
     std::function<void()> changed;     // is called after a change of phase()
     std::function<Status<>(const std::string&)> check_device = check_unused;
+    std::function<Task<bool>()> finish = {};  // TaskFinisher::finish()
   };
   explicit DataDisk(Parts parts) : parts_(std::move(parts)) {}
 

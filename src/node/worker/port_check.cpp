@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "docker/labels.h"
 
@@ -109,6 +110,7 @@ Task<Status<>> PortCheck::update_starts(WorkerReport& report, Duration now) {
     return !tasks.contains(each.first) && !before.contains(each.first) && !report.exits.contains(each.first);
   });
   std::erase_if(report.ready, [&](const std::string& task) { return !tasks.contains(task); });
+  std::erase_if(report.first_checks, [&](const auto& each) { return !tasks.contains(each.first); });
   for (const auto& [task, container] : containers) {
     if (report.ready.contains(task) || running_.has_lasted(task, kStartTime, now)) continue;
     const Result<Listeners> sockets = co_await read_listeners(container);
@@ -116,6 +118,8 @@ Task<Status<>> PortCheck::update_starts(WorkerReport& report, Duration now) {
     if (!*sockets) continue;
     const std::set<int> ports = reachable_ports((*sockets)->listening);
     if (is_ready_container((*sockets)->settings, ports)) report.ready.insert(task);
+    if (const int64_t delay = whole_seconds(first_check_delay((*sockets)->settings)); delay > 0)
+      report.first_checks[task] = delay;
     if (!ports.empty()) report.open_ports[task] = ports;
   }
   co_return Status<>();

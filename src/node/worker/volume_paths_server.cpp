@@ -1,5 +1,6 @@
 #include "node/worker/volume_paths_server.h"
 
+#include "app/versions/start_checks.h"
 #include "base/encoding.h"
 #include "base/file_system.h"
 #include "base/json_fields.h"
@@ -18,7 +19,7 @@ Task<Page> serve_volume_paths(DockerEngine& docker, PageRequest asked) {
   std::set<std::string> stated;
   for (const nlohmann::json& mount : list_at(object_at(*container, "HostConfig"), "Mounts"))
     stated.insert(clean_path(text_at(mount, "Target")));
-  ContainerVolumes volumes;
+  ContainerVolumes volumes{{}, image_check_in(object_at(*container, "Config"))};
   for (const nlohmann::json& mount : list_at(*container, "Mounts")) {
     const std::string target = clean_path(text_at(mount, "Destination"));
     if (text_at(mount, "Type") == "volume" && !stated.contains(target))

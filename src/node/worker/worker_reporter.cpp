@@ -6,6 +6,7 @@
 #include "docker/labels.h"
 #include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
+#include "node/worker/probe_file.h"
 
 namespace terrace::node {
 
@@ -122,6 +123,11 @@ Task<void> WorkerReporter::run() {
   while (true) {
     next_pass_ = std::make_shared<Event>(parts_.loop);
     if (parts_.runs_tasks) {
+      if (!report_.has_probe && !parts_.probe.empty()) {
+        const Status<> installed = install_probe(parts_.files, parts_.root, parts_.probe);
+        warnings_.check("installing the probe", installed);
+        report_.has_probe = installed.ok();
+      }
       co_await follow_disk();
       const Duration now = parts_.loop.clock().monotonic();
       const Status<> exits = co_await catch_exceptions(exits_.update(report_));

@@ -38,6 +38,7 @@ class WorkerReporter {
     std::string instance;
     bool runs_tasks;  // etcd nodes do not
     std::function<VolumesDisk()> disk;
+    std::string_view probe = {};  // for install_probe()
   };
   explicit WorkerReporter(Parts parts) : parts_(std::move(parts)) {}
 

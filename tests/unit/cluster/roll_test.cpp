@@ -54,6 +54,15 @@ TEST(Roll, TakesANodeWithARunLastAndWaitsForIt) {
   EXPECT_EQ(next_roll_step(seen).why, "i-1 runs shop/report");
 }
 
+TEST(Roll, WaitsWithoutATimeoutForATaskThatStopsOnAnOldNode) {
+  RollView seen = view({node("i-1", "1"), node("i-2", "2")});
+  seen.stopping = {{"i-1", "worker.1"}, {"i-2", "worker.2"}};
+  EXPECT_FALSE(wait_for_stopping_task(seen)) << "a deploy stops these";
+  seen.asked = {"i-1"};
+  EXPECT_EQ(wait_for_stopping_task(seen).value().why, "for worker.1");
+  EXPECT_TRUE(wait_for_stopping_task(seen).value().awaits_run);
+}
+
 TEST(Roll, TakesNoTasksAwayUntilGlobalServicesHaveStartedOnTheNewNodes) {
   RollView seen = view({node("i-1", "1"), node("i-2", "2")});
   seen.prepared = std::set<std::string>();

@@ -308,31 +308,6 @@ TEST(AppsDefaults, ReachAServiceOnlyWhenItChangesAnyway) {
   EXPECT_THAT(deployed_over(stated, "{db: {image: 'db:2'}}").version.ending, ElementsAre("db"));
 }
 
-TEST(AppsDefaults, OnlyAPublicServiceThatChangesIsCheckedQuickly) {
-  const auto services = [](const std::string& image, const std::string& times) {
-    return fmt::format(R"({{db: {{image: {0}, healthcheck: {{test: a, {1}}}}},
-        web: {{image: {0}, healthcheck: {{test: a, {1}}}, deploy: {{labels: {{terrace.https: "a.example.com:80"}}}}}}}})",
-                       image, times);
-  };
-  const auto times_of = [](ReadVersion each, const char* name) {
-    apply_defaults("shop", each.version, each.composition);
-    const Json& check = each.composition.document["services"][name]["healthcheck"];
-    return text_at(check, "start_interval") + " " + text_at(check, "start_period");
-  };
-  ReadVersion old = version_with(services("a", ""));
-  old.version.defaults = {"db", "web"};
-  EXPECT_EQ(times_of(deployed_over(old, services("a", "")), "web"), " ");
-  const ReadVersion edited = deployed_over(old, services("b", ""));
-  EXPECT_EQ(times_of(edited, "db"), " ");
-  EXPECT_EQ(times_of(edited, "web"), "2s 30s");
-  EXPECT_EQ(times_of(deployed_over(edited, services("b", "")), "web"), "2s 30s");
-  for (const auto& [stated, times] : {std::pair{"interval: 5m", "2s 5m"},
-                                      {"start_period: 9s", "2s 9s"},
-                                      {"start_interval: 7s", "7s "},
-                                      {"interval: 1s", " "}})
-    EXPECT_EQ(times_of(deployed_over(old, services("b", stated)), "web"), times) << stated;
-}
-
 TEST(AppsRollout, HasTheSameIdWithAnotherLogin) {
   const auto id_with = [](const std::string& login) {
     const ServiceAdditions added = {{"web", {"", {}, {{kLoginLabel, login}}}}};

@@ -738,6 +738,26 @@ void follow_book(DataWorld& world) {
     service = parse_service({{"ID", service.id}, {"Spec", *spec}});
 }
 
+TEST(DataJobs, StopsTheSiteOnlyOnceAWorkerHasFinishedItsJob) {
+  DataWorld world(1);
+  const AppBackup source = world.run({DataJobKind::kBackup, "shop"}, 0).backup;
+  Service& worker = world.docker.services.emplace_back(Service(world.docker.services.at(0)));
+  worker.id = worker.name = "worker";
+  worker.labels[kFinishesLabel] = "true";
+  world.run_until(kStop, {{"1", {.kind = DataJobKind::kRestore, .app = "shop", .time = world.now, .source = source}}});
+  const auto is_due = [&](const Service& each) { return spec_for_job(world.view(), world.book, each).has_value(); };
+  EXPECT_TRUE(is_due(worker));
+  EXPECT_FALSE(is_due(world.docker.services.at(0)));
+  worker.replicas = 0;
+  world.docker.tasks.push_back({.service_id = "worker",
+                                .node_id = world.docker.nodes.at(0).id,
+                                .state = TaskState::kRunning,
+                                .desired = TaskState::kRemove});
+  EXPECT_FALSE(is_due(world.docker.services.at(0)));
+  world.docker.tasks.pop_back();
+  EXPECT_TRUE(is_due(world.docker.services.at(0)));
+}
+
 // Returns a world whose restore has failed at a step that replaces data, and that step's node is gone if `is_gone`.
 DataWorld after_failed_restore(DataStep::Kind kind, StepEffect effect, bool is_gone) {
   DataWorld world(1);

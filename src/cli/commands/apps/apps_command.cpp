@@ -111,6 +111,7 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
     for (const std::string& host : each.hosts)
       context.print(visible(fmt::format("{}: https://{}/\n", each.name, host)));
     if (!each.why.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.why)));
+    if (!each.awaits.empty()) context.print(visible(fmt::format("{}: {}\n", each.name, each.awaits)));
     if (!each.volume_loss.empty()) context.print(visible(each.volume_loss) + "\n");
     for (const auto& [code, warning] : each.warnings) {
       if (warned.insert(warning).second) context.print(visible(warning) + "\n");
@@ -118,6 +119,7 @@ void print_status(Context& context, const AppReport& app, const std::vector<Apps
     if (each.running > 1 && each.containers.size() == 1 && !each.warnings.contains(warning_code::kOneNode))
       context.print(visible(fmt::format("{}: all tasks are on {}\n", each.name, each.containers.begin()->first)));
   }
+  for (const StoppingTask& task : app.stopping) context.print(visible("Waiting for " + task.text()) + "\n");
   for (const std::string& sentence : cluster::overrides_of(app)) context.print(visible(sentence) + "\n");
   if (!errors.empty()) context.print("\nTasks that failed\n");
   for (const std::string& each : errors) context.print("  " + visible(each) + "\n");

@@ -10,6 +10,7 @@
 #include "app/volumes/folders.h"
 #include "node/apps/data/backup_schedule.h"
 #include "node/apps/data/data_jobs.h"
+#include "node/apps/tasks/stopping.h"
 
 namespace terrace::node {
 
@@ -51,6 +52,11 @@ DataJobReport job_report(const DataView& view, const DataJob& job, const std::ve
   if (job.request.kind == DataJobKind::kMove && job.request.volume.empty()) report.instances = {job.request.instance};
   if (!job.is_active()) return report;
   report.doing = progress_text(job);
+  if (job.step().kind == DataStep::kStop) {
+    const std::vector<StoppingTask> tasks = stopping_tasks(view.docker, std::chrono::seconds(view.now))[report.app];
+    const auto slowest = std::ranges::max_element(tasks, {}, &StoppingTask::grace);
+    if (slowest != tasks.end() && slowest->grace > kUsualStopGrace) report.doing = "Waiting for " + slowest->text();
+  }
   report.is_starting = job.has_replaced && job.step().kind == DataStep::kRedeploy;
   report.instances = {job.request.instance, view.reach(job.from).instance};
   for (size_t i = job.next; i < job.steps.size(); ++i) report.instances.insert(view.reach(job.steps[i].place).instance);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "base/text.h"
 #include "base/try.h"
 #include "docker/placement.h"
@@ -189,7 +190,8 @@ Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying
     case DataStep::kHold:
       co_return hold(job, is_deploying);
     case DataStep::kStop:
-      co_return wait_for(are_tasks_stopped(view(), job), waited, "the application's tasks have not stopped");
+      co_return wait_for(are_tasks_stopped(view(), job), waited - whole_seconds(time_to_stop(view(), job)),
+                         "the application's tasks have not stopped");
     case DataStep::kSwitch:
     case DataStep::kRelease:
       co_return co_await change_ledger(job);

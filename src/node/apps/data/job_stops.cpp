@@ -42,14 +42,14 @@ void follow_stops(const DataView& view, DataBook& book, DataJob& job) {
   }
 }
 
-bool are_tasks_stopped(const DataView& view, const DataJob& job) {
-  if (job.stopped.empty()) return true;
+bool are_tasks_stopped(const DataView& view, const DataJob& job, const char* label) {
   std::set<std::string> ids;
   for (const Service* service : view.services_of(job.request.app)) {
-    if (!job.stopped.contains(service->name)) continue;
+    if (!job.stopped.contains(service->name) || (label != nullptr && !service->labels.contains(label))) continue;
     if (service->replicas > 0) return false;
     ids.insert(service->id);
   }
+  if (ids.empty()) return true;
   // A node that is down reports no end. No run begins there until it is back, and has reported.
   std::set<std::string> silent;
   for (const SwarmNode& node : view.docker.nodes) {
@@ -60,6 +60,14 @@ bool are_tasks_stopped(const DataView& view, const DataJob& job) {
     const std::string& node = task.node_id;
     return ids.contains(task.service_id) && task.may_still_run() && known.contains(node) && !silent.contains(node);
   });
+}
+
+Duration time_to_stop(const DataView& view, const DataJob& job) {
+  Duration sum{0};
+  for (const Service* service : view.services_of(job.request.app)) {
+    if (job.stopped.contains(service->name)) sum += service->task.stop_grace;
+  }
+  return sum;
 }
 
 bool is_half_restored(const DataBook& book, const std::string& app) {
@@ -103,7 +111,8 @@ AppStops stops_of(const DataBook& book, const AllChanges& desired) {
 std::optional<nlohmann::json> spec_for_job(const DataView& view, const DataBook& book, const Service& service) {
   const DataJob* job = active_job(book, service.app);
   if (job != nullptr && job->stopped.contains(service.name)) {
-    if (service.replicas == 0) return std::nullopt;
+    const bool is_due = service.labels.contains(kFinishesLabel) || are_tasks_stopped(view, *job, kFinishesLabel);
+    if (service.replicas == 0 || !is_due) return std::nullopt;
     nlohmann::json spec = service.spec;
     spec["Labels"][kStoppedLabel] = std::to_string(wanted_replicas(service));
     spec["Labels"].erase(kMovingLabel);

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "app/render/api_settings.h"
+#include "app/stop_order.h"
 #include "app/versions/migrations.h"
 #include "app/volumes/copies.h"
 #include "app/volumes/users.h"
@@ -137,6 +138,7 @@ ServiceAdditions additions_for(const AdditionFacts& facts) {
   ServiceAdditions all;
   for (const auto& [name, service] : services) add_image_and_labels(facts, name, service, all[name]);
   mark_needed_servers(services, all);
+  for (const std::string& name : services_that_finish(facts.composition)) all[name].labels[kFinishesLabel] = "true";
   add_holds_and_locks(facts, services, all);
   spare_services(facts, all);
   withhold_tasks(facts, services, all);

@@ -32,6 +32,15 @@ Task<Status<>> remove_stack(DockerEngine& docker, std::string app) {
   co_return Status<>();
 }
 
+Task<Status<>> remove_services(DockerEngine& docker, std::vector<std::string> ids) {
+  for (const std::string& id : ids) {
+    const std::string path = "/services/" + id;
+    const DockerEngine::Response removed = co_await docker.erase(path);
+    if (!removed.ok()) co_return Failure{removed.error().message};
+  }
+  co_return Status<>();
+}
+
 Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept) {
   std::string path = stack_path("/services", app);
   const DockerEngine::Response services = co_await docker.get(path);

@@ -13,6 +13,7 @@ namespace terrace::node {
 
 // Removes the application's services and networks.
 Task<Status<>> remove_stack(DockerEngine& docker, std::string app);
+Task<Status<>> remove_services(DockerEngine& docker, std::vector<std::string> ids);
 
 // Removes the services that are not among `kept`. Then removes the networks, configs and secrets that no service uses.
 Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<std::string> kept);

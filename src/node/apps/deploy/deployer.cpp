@@ -8,6 +8,7 @@
 #include "aws/to_error.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/try.h"
 #include "node/apps/deploy/cleanup.h"
 #include "node/apps/deploy/half_restored.h"
 #include "node/apps/deploy/image_pulls.h"
@@ -41,6 +42,13 @@ bool Deployer::has_lost_record(const std::string& app) const {
   const auto first = unrecorded_.find(app);
   return first != unrecorded_.end() && first->second == desired.request && !desired.is_removed &&
          std::ranges::count(observed_.services(app), desired.version, &ServiceView::version) == 0;
+}
+
+// A new swarm begins with these, unless they would keep the others waiting.
+bool Deployer::is_lost_site(const std::string& app) const {
+  const AppRecord* record = observed_.record(app);
+  return record != nullptr && !record->hosts.empty() && record->phase != AppPhase::kRemoving &&
+         observed_.services(app).empty() && (!errors_.contains(app) || errors_.at(app).empty());
 }
 
 void Deployer::note_missing_record(const std::string& app) {
@@ -148,10 +156,11 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
   view.closed_ports = observed_.closed_ports(app);
   view.has_live_runs = accepted(app).is_removed && runs != nullptr &&
                        std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
+  view.has_stopping_tasks = !observed_.stopping(app).empty();
   view.now = now();
   view.listing = listing_of(app);
   if (const AppRecord* record = observed_.record(app)) {
-    view.record = with_done_services(*record, view.services);
+    view.record = with_hosts(with_done_services(*record, view.services), view.services);
     const SecretVersions* versions = desired_.secret_versions(app);
     view.secrets = versions == nullptr ? record->secrets : *versions;
     view.is_filling = !filling_services(volumes_, observed_.docker(), app).empty();
@@ -167,11 +176,12 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
 
 Task<Status<>> Deployer::reconcile(const RunBook* runs, DeployTurns turns, ProxyStates proxies) {
   if (is_busy_) co_return Status<>();
-  const Status<> removed = co_await remove_pulls(docker_, unwanted_pulls(observed_.records(), observed_.docker()));
+  const Status<> removed = co_await remove_services(docker_, unwanted_pulls(observed_.records(), observed_.docker()));
   warnings_.check("removing the services that have pulled images", removed);
   std::vector<std::string> names;
   for (const auto& [app, changes] : desired_.apps()) names.push_back(app);
   std::rotate(names.begin(), std::upper_bound(names.begin(), names.end(), last_app_), names.end());
+  std::ranges::stable_partition(names, [&](const std::string& app) { return is_lost_site(app); });
   for (const std::string& app : names) {
     note_missing_record(app);
     const AppStop stop = turns.stops[app];
@@ -195,8 +205,9 @@ Task<Status<>> Deployer::reconcile(const RunBook* runs, DeployTurns turns, Proxy
     std::string good = step.next.good.version;
     if (good.empty() && view.record) good = view.record->good.version;
     co_await record_good_version(app, good);
-    if (step.move != AppMove::kNothing && !waits_for_pulls(view, step))
-      co_return co_await start(app, std::move(step), view.is_stopped);
+    if (step.move == AppMove::kNothing || waits_for_pulls(view, step)) continue;
+    CO_TRY(co_await start(app, std::move(step), view.is_stopped));
+    if (is_busy_) break;
   }
   co_return Status<>();
 }
@@ -270,6 +281,7 @@ Task<void> Deployer::deploy(std::string app, DesiredApp desired, AppRecord recor
   if (deployed.ok()) desired_.set_secret_versions(app, next.secrets);
   const Status<> written = co_await observed_.write_record(app, next);
   warnings_.check("deploying " + app, written);
+  if (written.ok()) hurry_();
 }
 
 Task<void> Deployer::prune(std::string app, AppRecord record) {
@@ -279,10 +291,17 @@ Task<void> Deployer::prune(std::string app, AppRecord record) {
   kept.merge(desired_.changes_of(app).versions());
   const Status<> versions = co_await prune_versions(client_, store_, app, std::move(kept));
   warnings_.check("removing old versions of " + app, versions);
+  if (objects.ok()) hurry_();
 }
 
+// The services that finish their work go first, while they still have the others.
 Task<void> Deployer::remove(std::string app) {
-  const Status<> removed = co_await remove_stack(docker_, app);
+  std::vector<std::string> first;
+  for (const Service& each : observed_.docker().services) {
+    if (each.app == app && each.labels.contains(kFinishesLabel)) first.push_back(each.id);
+  }
+  Task<Status<>> removal = first.empty() ? remove_stack(docker_, app) : remove_services(docker_, std::move(first));
+  const Status<> removed = co_await removal;
   warnings_.check("removing " + app, removed);
 }
 

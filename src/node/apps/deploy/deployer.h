@@ -72,6 +72,7 @@ class Deployer {
   int64_t now() const;
   bool has_lost_listing(const std::string& app) const;
   bool has_lost_record(const std::string& app) const;
+  bool is_lost_site(const std::string& app) const;
   void note_missing_record(const std::string& app);
   std::string listing_of(const std::string& app) const;
 

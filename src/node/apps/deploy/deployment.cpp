@@ -321,7 +321,8 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
     co_return Failure{
         DeploymentError{placed.error().why, placed.error().is_retryable, placed.error().missing_volumes, true}};
   // Not before the last refusal: the rollback may have this very version, and must find it as it was.
-  if (version.files != as_stored.files || version.image_volumes != as_stored.image_volumes) {
+  if (version.files != as_stored.files || version.image_volumes != as_stored.image_volumes ||
+      version.start_checks != as_stored.start_checks) {
     const Status<> stored = co_await complete_version(parts_.store, app, name, loaded->stored);
     if (!stored.ok()) co_return Failure{retryable(stored.error().message)};
   }

@@ -86,13 +86,15 @@ class AppDeployment {
   Task<Status<DeploymentError>> add_image_mounts(std::string app, Loaded& loaded, DesiredApp desired,
                                                  AppRecord& record);
   Task<Status<DeploymentError>> add_paths_of_deploy(std::string app, Loaded& loaded, DesiredApp desired,
-                                                    AppRecord& record, KeptPaths& paths);
+                                                    AppRecord& record, std::map<std::string, VolumePaths> images,
+                                                    KeptPaths& paths);
   Task<void> add_paths_of_scale(std::string app, AppServices services, Scales scales, KeptPaths& paths);
-  // Return the VOLUMEs of a service's containers, and by image those of the services with one replica.
+  // Return the VOLUMEs of a service's containers, and by image those of the services with one replica. The second
+  // also gives the version the start checks of the `unchecked` services.
   Task<Result<VolumePaths>> paths_of_tasks(std::string app, std::string name);
-  Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> paths_of_images(std::string app,
-                                                                                    const Loaded& loaded,
-                                                                                    AppRecord& record);
+  Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> inspect_images(std::string app, Loaded& loaded,
+                                                                                   AppRecord& record,
+                                                                                   std::set<std::string> unchecked);
   // Succeeds once the nodes have the images of the services that stop first.
   Task<Status<DeploymentError>> pull_first(std::string app, const Loaded& loaded, AppRecord& record);
   // Notes the rendering in the record. The first part also plans the record's migrations and waits.

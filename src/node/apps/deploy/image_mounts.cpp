@@ -14,6 +14,7 @@
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/deploy/first_start_time.h"
 #include "node/apps/deploy/image_pulls.h"
+#include "node/apps/deploy/start_check_choice.h"
 #include "node/apps/deploy/volume_paths.h"
 #include "records/app_changes.h"
 
@@ -93,9 +94,9 @@ Task<Result<VolumePaths>> AppDeployment::paths_of_tasks(std::string app, std::st
   }
   VolumePaths all;
   for (const auto& [node, container] : containers) {
-    const Result<std::optional<VolumePaths>> paths = co_await ask_volume_paths(parts_.network, node, container);
+    const Result<std::optional<ContainerVolumes>> paths = co_await ask_volume_paths(parts_.network, node, container);
     if (!paths.ok()) co_return Failure{fmt::format("the files of {} are unknown: {}", name, paths.error().message)};
-    for (const auto& [path, has_files] : paths->value_or(VolumePaths())) all[path] |= has_files;
+    for (const auto& [path, has_files] : paths->value_or(ContainerVolumes()).paths) all[path] |= has_files;
     if (*paths) continue;
     for (const std::string& path : image_volumes_of(parts_.observed.reports(), app + "_" + name)) all[path] = true;
   }
@@ -103,20 +104,19 @@ Task<Result<VolumePaths>> AppDeployment::paths_of_tasks(std::string app, std::st
 }
 
 // Docker creates a pull's container, and copies the image's files into its volumes.
-Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment::paths_of_images(std::string app,
-                                                                                                 const Loaded& loaded,
-                                                                                                 AppRecord& record) {
-  const AppVersion& version = loaded.stored.version;
+Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment::inspect_images(
+    std::string app, Loaded& loaded, AppRecord& record, std::set<std::string> unchecked) {
+  AppVersion& version = loaded.stored.version;
   Composition pinned = with_images(loaded.composition, version.images.value_or(PinnedImages()));
   const DockerView docker = parts_.observed.docker();
   avoid_unfit_nodes(pinned, version.architectures.value_or(ImageArchitectures()), docker.nodes);
   std::map<std::string, VolumePaths> known = version.image_volumes;
   std::map<std::string, std::string> users;  // a service of each unknown image
   std::vector<nlohmann::json> specs;
-  for (const auto& [name, service] : read_services(pinned)) {
-    if (!has_one_replica(record.target.scales, name, service) || known.contains(service.image) ||
-        !users.emplace(service.image, name).second)
-      continue;
+  const AppServices services = read_services(pinned);
+  for (const auto& [name, service] : services) {
+    const bool lacks_paths = has_one_replica(record.target.scales, name, service) && !known.contains(service.image);
+    if ((!lacks_paths && !unchecked.contains(name)) || !users.emplace(service.image, name).second) continue;
     std::optional<nlohmann::json> spec = inspecting_pull(app, record, version, name, service, docker);
     if (!spec) co_return Failure{retryable(fmt::format("no node is ready for the image of {}", name))};
     specs.push_back(std::move(*spec));
@@ -135,19 +135,24 @@ Task<Result<std::map<std::string, VolumePaths>, DeploymentError>> AppDeployment:
         std::ranges::find(pulls->tasks, pull == pulls->services.end() ? "" : pull->id, &SwarmTask::service_id);
     const auto node = std::ranges::find(docker.nodes, task == pulls->tasks.end() ? "" : task->node_id, &SwarmNode::id);
     if (node == docker.nodes.end()) co_return Failure{retryable("no node has pulled the image of " + name)};
-    const Result<std::optional<VolumePaths>> paths =
+    const Result<std::optional<ContainerVolumes>> paths =
         co_await ask_volume_paths(parts_.network, *node, task->container_id);
     if (!paths.ok())
       co_return Failure{retryable(fmt::format("the VOLUMEs of {} are unknown: {}", name, paths.error().message))};
-    if (*paths) known[wanted.task.image] = **paths;
+    if (!*paths) continue;
+    known[wanted.task.image] = (*paths)->paths;
+    for (const std::string& each : unchecked) {
+      if (services.at(each).image == wanted.task.image && (*paths)->check)
+        version.start_checks[each] = *(*paths)->check;
+    }
   }
   co_return known;
 }
 
 Task<Status<DeploymentError>> AppDeployment::add_paths_of_deploy(std::string app, Loaded& loaded, DesiredApp desired,
-                                                                 AppRecord& record, KeptPaths& paths) {
-  Result<std::map<std::string, VolumePaths>, DeploymentError> images = co_await paths_of_images(app, loaded, record);
-  if (!images.ok()) co_return Failure{images.error()};
+                                                                 AppRecord& record,
+                                                                 std::map<std::string, VolumePaths> images,
+                                                                 KeptPaths& paths) {
   AppVersion& version = loaded.stored.version;
   const AppServices services = read_services(with_images(loaded.composition, version.images.value_or(PinnedImages())));
   const std::set<std::string> consented = placement_request(app, loaded.composition, desired, record).empty_volumes;
@@ -155,13 +160,13 @@ Task<Status<DeploymentError>> AppDeployment::add_paths_of_deploy(std::string app
   std::set<std::string> missing;
   version.image_volumes.clear();
   for (const auto& [name, service] : services) {
-    const bool is_known = images->contains(service.image),
+    const bool is_known = images.contains(service.image),
                is_single = has_one_replica(record.target.scales, name, service);
     if (is_known && service.image.find('@') != std::string::npos)
-      version.image_volumes[service.image] = images->at(service.image);
+      version.image_volumes[service.image] = images.at(service.image);
     std::set<std::string>& kept = paths[name];
     std::set<std::string> filled, lost;
-    for (const auto& [path, has_files] : is_known&& is_single ? images->at(service.image) : VolumePaths()) {
+    for (const auto& [path, has_files] : is_known&& is_single ? images.at(service.image) : VolumePaths()) {
       if (is_left_to_keep(service, path)) kept.insert(path);
       if (has_files && kept.contains(path)) filled.insert(path);
     }
@@ -226,7 +231,13 @@ Task<Status<DeploymentError>> AppDeployment::add_image_mounts(std::string app, L
   if (is_deploy) {
     for (const auto& [name, each] : running->versions)
       version.image_volumes.insert(each.version.image_volumes.begin(), each.version.image_volumes.end());
-    CO_TRY(co_await add_paths_of_deploy(app, loaded, desired, record, paths));
+    std::set<std::string> unchecked =
+        choose_start_checks(version, loaded.composition, running->by_service(), parts_.observed.services(app),
+                            can_check_starts(parts_.observed.docker().nodes, parts_.observed.reports()));
+    Result<std::map<std::string, VolumePaths>, DeploymentError> images =
+        co_await inspect_images(app, loaded, record, std::move(unchecked));
+    if (!images.ok()) co_return Failure{images.error()};
+    CO_TRY(co_await add_paths_of_deploy(app, loaded, desired, record, std::move(*images), paths));
   } else if (record.phase == AppPhase::kDeploying && record.is_requested) {
     const bool is_rollback = change_of(desired).action == "rollback";
     for (const auto& [name, service] : services) {

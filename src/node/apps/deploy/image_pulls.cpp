@@ -11,6 +11,7 @@
 #include "compose/files.h"
 #include "docker/labels.h"
 #include "docker/placement.h"
+#include "node/apps/deploy/cleanup.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/tasks/task_causes.h"
 
@@ -194,7 +195,7 @@ Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& 
   }
   if (!progress.failure.empty()) co_return Failure{before_any_change(progress.failure)};
   if (progress.waiting.empty()) co_return std::move(*docker);
-  const Status<> removed = co_await remove_pulls(engine, progress.lost);  // the next attempt creates them again
+  const Status<> removed = co_await remove_services(engine, progress.lost);  // the next attempt creates them again
   co_return Failure{retryable(removed.ok() ? progress.waiting : removed.error().message)};
 }
 
@@ -208,15 +209,6 @@ std::vector<std::string> unwanted_pulls(const AppRecords& records, const DockerV
     if (is_pull(service) && !wanted.contains(service.labels.at(kPullLabel))) ids.push_back(service.id);
   }
   return ids;
-}
-
-Task<Status<>> remove_pulls(DockerEngine& engine, std::vector<std::string> ids) {
-  for (const std::string& id : ids) {
-    const std::string path = "/services/" + id;
-    const DockerEngine::Response removed = co_await engine.erase(path);
-    if (!removed.ok()) co_return Failure{removed.error().message};
-  }
-  co_return Status<>();
 }
 
 }  // namespace terrace::node

@@ -48,6 +48,5 @@ Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& 
 
 // Returns the ids of the pulls that no rollout waits for.
 std::vector<std::string> unwanted_pulls(const AppRecords& records, const DockerView& docker);
-Task<Status<>> remove_pulls(DockerEngine& engine, std::vector<std::string> ids);
 
 }  // namespace terrace::node

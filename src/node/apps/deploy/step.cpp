@@ -271,14 +271,16 @@ std::optional<AppStep> step_if_starting(const AppView& view) {
   for (const ServiceView& each : view.services) {
     const bool is_young = is_on_trial(record, each) && std::chrono::seconds(view.now) < each.watched_until;
     if (!is_judged(record, each) || (runs(each) && !is_young)) continue;
+    const std::string& why = each.awaits.empty() ? each.why : each.awaits;
     waiting = fmt::format("{} is not running after {} minutes{}", each.name, kRolloutTimeoutSeconds / 60,
-                          each.why.empty() ? "" : ": " + each.why);
+                          why.empty() ? "" : ": " + why);
     late = each;
   }
   if (waiting.empty()) return std::nullopt;
   const int64_t elapsed = view.now - record.since;
-  // The health check limits a first start. The rest of the rollout needs time after it.
-  if (view.is_filling && record.phase == AppPhase::kDeploying && elapsed >= kRolloutTimeoutSeconds / 2) {
+  // The health check limits a first start, and the grace period a stop. The rest of the rollout needs time after them.
+  const bool has_own_limit = (view.is_filling && record.phase == AppPhase::kDeploying) || view.has_stopping_tasks;
+  if (has_own_limit && elapsed >= kRolloutTimeoutSeconds / 2) {
     AppRecord next = record;
     next.since = view.now;
     return AppStep{AppMove::kWriteRecord, std::move(next)};
@@ -297,7 +299,7 @@ AppStep watch_ports_and_alarms(const AppView& view) {
     return fail_for(view, *closed, closed->name + ": " + view.closed_ports.at(closed->name));
   if (!is_watched && !view.unread_alarm.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, view.unread_alarm, view.now);
-  return is_watched || waits_for_proxies(view) ? AppStep{} : succeeded(record, view.now);
+  return is_watched || waits_for_proxies(view) || view.has_stopping_tasks ? AppStep{} : succeeded(record, view.now);
 }
 
 // While a migration runs, nothing fails the rollout: a service may need its work.
@@ -404,7 +406,7 @@ AppStep plain_step(const AppView& view) {
     record.is_wave = false;
     record.waits.reset();
     // Docker would give the subnet of such a task's network to another application.
-    if (view.has_live_runs)
+    if (view.has_live_runs || view.has_stopping_tasks)
       return view.record == record ? AppStep{} : AppStep{AppMove::kWriteRecord, std::move(record)};
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }
@@ -494,6 +496,15 @@ AppRecord with_done_services(AppRecord record, const std::vector<ServiceView>& s
     } else if (std::ranges::none_of(record.done, is_it)) {
       record.done.push_back(done);
     }
+  }
+  return record;
+}
+
+AppRecord with_hosts(AppRecord record, const std::vector<ServiceView>& services) {
+  if (record.is_partial() || !is_in_docker(record, services)) return record;
+  record.hosts.clear();
+  for (const ServiceView& each : services) {
+    if (is_rendered(record, each)) record.hosts.insert(each.hosts.begin(), each.hosts.end());
   }
   return record;
 }

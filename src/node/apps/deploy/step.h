@@ -33,6 +33,7 @@ struct AppView {
   bool is_filling = false;  // a task is in its first start on a new volume
   // The services whose volumes may be half filled, each with cut_off_advice().
   std::map<std::string, std::string> cut_off = {};
+  bool has_stopping_tasks = false;
 };
 
 enum class AppMove : uint8_t {
@@ -55,6 +56,9 @@ AppStep next_step(const AppView& view);
 
 // Notes which services of the record's rendering are done.
 AppRecord with_done_services(AppRecord record, const std::vector<ServiceView>& services);
+
+// Notes the public names of the record's rendering, once Docker has it.
+AppRecord with_hosts(AppRecord record, const std::vector<ServiceView>& services);
 
 // Returns the step after the target of `record` has failed: a rollback to the last good version, then one to its
 // values of secrets, or else the phase kFailed. `service` is the one that has failed, if there is one.

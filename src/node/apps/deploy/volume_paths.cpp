@@ -10,7 +10,8 @@
 
 namespace terrace::node {
 
-Task<Result<std::optional<VolumePaths>>> ask_volume_paths(Network& network, SwarmNode node, std::string container) {
+Task<Result<std::optional<ContainerVolumes>>> ask_volume_paths(Network& network, SwarmNode node,
+                                                               std::string container) {
   HttpRequest request;
   request.url = fmt::format("http://{}:{}{}?container={}", node.advertised_address(), kExporterPort, kVolumePathsPath,
                             percent_encode(container));
@@ -21,13 +22,13 @@ Task<Result<std::optional<VolumePaths>>> ask_volume_paths(Network& network, Swar
   const HttpResult response = co_await network.send(std::move(request));
   const std::string subject = "the node " + node.display_name();
   if (!response.ok()) co_return Failure{subject + " does not respond"};
-  if (response->status == 404) co_return std::optional<VolumePaths>();
+  if (response->status == 404) co_return std::optional<ContainerVolumes>();
   if (response->status != 200) co_return Failure{subject + " fails: " + one_line(response->body)};
   const Result<ContainerVolumes> volumes = from_text<ContainerVolumes>(response->body);
   if (!volumes.ok()) co_return Failure{subject + " has sent an invalid response"};
-  VolumePaths paths;
-  for (const auto& [path, has_files] : volumes->paths) paths[clean_path("/" + path)] |= has_files;
-  co_return std::optional(std::move(paths));
+  ContainerVolumes clean{{}, volumes->check};
+  for (const auto& [path, has_files] : volumes->paths) clean.paths[clean_path("/" + path)] |= has_files;
+  co_return std::optional(std::move(clean));
 }
 
 }  // namespace terrace::node

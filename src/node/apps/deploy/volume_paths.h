@@ -1,5 +1,5 @@
-// Asks a node for the VOLUMEs that a container has from its image. A registry does not tell whether they have files,
-// and the managers have no room for the applications' images.
+// Asks a node for the VOLUMEs and the HEALTHCHECK that a container has from its image. A registry does not tell
+// whether those have files, and the managers have no room for the applications' images.
 #pragma once
 
 #include <optional>
@@ -7,11 +7,11 @@
 
 #include "base/network.h"
 #include "docker/docker_view.h"
-#include "records/apps.h"
+#include "node/apps/tasks/tickets.h"
 
 namespace terrace::node {
 
 // Returns nullopt if the node has the agent of 0.4.0, which can't tell.
-Task<Result<std::optional<VolumePaths>>> ask_volume_paths(Network& network, SwarmNode node, std::string container);
+Task<Result<std::optional<ContainerVolumes>>> ask_volume_paths(Network& network, SwarmNode node, std::string container);
 
 }  // namespace terrace::node

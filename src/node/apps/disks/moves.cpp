@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/age.h"
 #include "node/apps/disks/disk_pass.h"
+#include "node/apps/tasks/stopping.h"
 
 namespace terrace::node {
 
@@ -82,7 +84,9 @@ void DiskPass::move(KeptDisk& disk) {
     take_step(disk);
   }
   if (disk.state != DiskState::kMoving) return;
-  if (const int64_t timeout = rules_of(disk.move).timeout; timeout != 0 && now_ - disk.move.since >= timeout) {
+  int64_t timeout = rules_of(disk.move).timeout;
+  if (disk.move.step == DiskStep::kRelease) timeout += whole_seconds(longest_finish(view_.swarm.docker.services));
+  if (timeout != 0 && now_ - disk.move.since >= timeout) {
     abandon_move(disk, fmt::format("it has waited {} seconds for {}", timeout, awaited_by(disk)), true);
   } else {
     explain_move(disk);

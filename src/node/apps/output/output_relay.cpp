@@ -17,6 +17,8 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kOutputPageLifetime = std::chrono::minutes(2);
+constexpr Duration kNextRequestTime = std::chrono::seconds(2);
+constexpr Duration kNextRequestPause = std::chrono::milliseconds(30);
 constexpr int kOutputTicketSeconds = 60;
 constexpr Duration kOutputConnectTimeout = std::chrono::seconds(2);
 constexpr Duration kOutputResponseTimeout = std::chrono::seconds(20);
@@ -49,7 +51,10 @@ void OutputRelay::start() {
 }
 
 Task<void> OutputRelay::run() {
-  while (std::exchange(has_news_, false)) co_await log_exceptions(parts_.log, answer_all());
+  while (std::exchange(has_news_, false) || parts_.loop.clock().monotonic() < expects_until_) {
+    co_await log_exceptions(parts_.log, answer_all());
+    co_await parts_.loop.sleep(kNextRequestPause);
+  }
   is_running_ = false;
 }
 
@@ -59,7 +64,7 @@ Task<void> OutputRelay::answer_all() {
   if (!keys.ok()) co_return;
   std::erase_if(pages_, [&](const auto& each) { return std::ranges::count(*keys, each.first) == 0; });
   for (const std::string& key : *keys) {
-    const Duration now = parts_.clock.monotonic();
+    const Duration now = parts_.loop.clock().monotonic();
     if (const std::optional<std::vector<std::string>> names = kOutputRequest.names_in(key)) {
       const Status<> answered = co_await answer(names->front(), names->back());
       warnings_.check("answering a request for output", answered);
@@ -76,9 +81,11 @@ Task<Status<>> OutputRelay::answer(std::string app, std::string id) {
   if (!request.ok()) co_return Failure{request.error()};
   if (request->value) {
     OutputPage page = co_await page_of(app, *request->value);
+    const bool has_more = page.rest == OutputPage::Rest::kMore;
     const auto record = kOutputPage.of(app).of(id);
     CO_TRY(co_await record.write(parts_.store, std::move(page)));
-    pages_[record.key] = parts_.clock.monotonic();
+    pages_[record.key] = parts_.loop.clock().monotonic();
+    if (has_more) expects_until_ = pages_[record.key] + kNextRequestTime;
   }
   co_return co_await parts_.store.erase(asked.key);
 }

@@ -28,7 +28,7 @@ Result<OutputSource, OutputPage> find_output(const DockerView& docker, const std
 class OutputRelay {
  public:
   struct Parts {
-    const Clock& clock;
+    Loop& loop;
     TaskGroup& tasks;
     BucketStore& store;
     Network& network;
@@ -54,6 +54,7 @@ class OutputRelay {
   Parts parts_;
   WarnOnce warnings_{parts_.log};
   std::map<std::string, Duration> pages_;  // since when each key is known; monotonic
+  Duration expects_until_{0};              // monotonic: a reader is about to ask for its next page
   bool is_running_ = false;
   bool has_news_ = false;  // start() was called since the last listing
 };

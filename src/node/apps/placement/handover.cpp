@@ -9,16 +9,21 @@ namespace terrace::node {
 
 Task<std::set<std::string>> Handover::reconcile(std::map<std::string, Leaving> leaving) {
   const Duration now = clock_.monotonic();
+  std::set<std::string> finishing, entries;
+  for (const auto& [entry, why] : leaving) {
+    if (why == Leaving::kFinishing) finishing.insert(entry);
+  }
+  std::erase_if(leaving, [&](const auto& each) { return finishing.contains(each.first); });
   std::erase_if(since_, [&](const auto& each) { return !leaving.contains(each.first); });
-  std::set<std::string> entries;
   for (const auto& [entry, why] : leaving) {
     const Duration timeout = SwarmPolicy{}.handover_timeout / (why == Leaving::kSpot ? 2 : 1);
     if (now - since_.try_emplace(entry, now).first->second < timeout) entries.insert(entry);
   }
-  if (entries.empty()) co_return entries;
+  if (entries.empty()) co_return finishing;
   Result<std::set<std::string>> paused = co_await catch_exceptions(move_services(entries));
   warnings_.check("moving public services", paused);
-  co_return paused.ok() ? std::move(*paused) : entries;
+  finishing.merge(paused.ok() ? *paused : entries);
+  co_return finishing;
 }
 
 Task<Result<std::set<std::string>>> Handover::move_services(std::set<std::string> leaving) {

@@ -60,6 +60,9 @@ Json run_spec(const Run& run, const Service& service) {
   }
   Json& container = task["ContainerSpec"];
   container["Healthcheck"] = {{"Test", Json::array({"NONE"})}};
+  if (!list_at(container, "Mounts").empty())
+    std::erase_if(container["Mounts"].get_ref<Json::array_t&>(),
+                  [](const Json& mount) { return text_at(mount, "Target") == kProbeMount; });
   container["Labels"][kRunLabel] = run.id;
   if (number_at(container, "StopGracePeriod") > kLongestGraceNanoseconds)
     container["StopGracePeriod"] = kLongestGraceNanoseconds;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "docker/labels.h"
+#include "node/apps/tasks/stopping.h"
 #include "node/apps/tasks/task_causes.h"
 
 namespace terrace::node {
@@ -39,6 +40,7 @@ Task<Status<>> ObservedState::refresh() {
   explain_tasks(docker_, reports_, clock_.wall());
   services_ = applications_in(docker_, clock_.wall());
   closed_ports_ = closed_ports_in(docker_, reports_);
+  stopping_ = stopping_tasks(docker_, clock_.wall());
   co_return read;
 }
 
@@ -74,6 +76,11 @@ std::vector<ServiceView> ObservedState::services(const std::string& app) const {
 std::map<std::string, std::string> ObservedState::closed_ports(const std::string& app) const {
   const auto found = closed_ports_.find(app);
   return found == closed_ports_.end() ? std::map<std::string, std::string>() : found->second;
+}
+
+std::vector<StoppingTask> ObservedState::stopping(const std::string& app) const {
+  const auto found = stopping_.find(app);
+  return found == stopping_.end() ? std::vector<StoppingTask>() : found->second;
 }
 
 std::vector<const Service*> ObservedState::updatable_services() const {

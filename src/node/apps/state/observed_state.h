@@ -36,6 +36,7 @@ class ObservedState {
   const std::map<std::string, std::vector<ServiceView>>& services_by_app() const { return services_; }
   // Returns why no proxy can connect to a service of the application, by service.
   std::map<std::string, std::string> closed_ports(const std::string& app) const;
+  std::vector<StoppingTask> stopping(const std::string& app) const;
   bool has_records_in_bucket() const { return records_.is_in_bucket(); }
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
@@ -57,6 +58,7 @@ class ObservedState {
   FirstSeen strangers_;  // the keys of the reports whose nodes are not in the swarm
   std::map<std::string, std::vector<ServiceView>> services_;
   ClosedPorts closed_ports_;
+  std::map<std::string, std::vector<StoppingTask>> stopping_;  // by application
 };
 
 }  // namespace terrace::node

@@ -8,17 +8,10 @@
 #include <vector>
 
 #include "docker/docker_view.h"
+#include "node/apps/tasks/listeners.h"
 #include "node/apps/tasks/worker_report.h"
 
 namespace terrace::node {
-
-struct ListeningSocket {
-  std::string address;  // "0.0.0.0" for all addresses, also those of IPv6
-  int port = 0;
-};
-
-// Reads /proc/PID/net/tcp and tcp6. Leaves out Docker's DNS server.
-std::vector<ListeningSocket> parse_listeners(const std::string& tables);
 
 // Returns why a connection to this address and port would be refused, or an empty string.
 std::string closed_port_cause(const std::vector<ListeningSocket>& listeners, const std::string& address, int port);
@@ -27,6 +20,8 @@ std::string closed_port_cause(const std::vector<ListeningSocket>& listeners, con
 std::set<int> reachable_ports(const std::vector<ListeningSocket>& listeners);
 // Returns SwarmTask::is_ready. `settings` is the container's Config.
 bool is_ready_container(const nlohmann::json& settings, const std::set<int>& open_ports);
+// Returns how long after its start Docker first checks the container. It is 0 with a start period, or without a check.
+Duration first_check_delay(const nlohmann::json& settings);
 
 // The cause of each service whose running tasks all have a closed port, by application and service.
 using ClosedPorts = std::map<std::string, std::map<std::string, std::string>>;

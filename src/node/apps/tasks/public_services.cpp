@@ -75,6 +75,28 @@ Routes routes_of(const std::vector<Service>& services) {
   return routes;
 }
 
+void add_lost_routes(const AppRecords& records, Routes& routes) {
+  std::map<std::string, std::string> owners;  // by host
+  for (const auto& [name, route] : routes) owners[compose::host_part(name)] = route.app;
+  for (const auto& [app, record] : records) {
+    if (record.phase == AppPhase::kRemoving) continue;
+    for (const std::string& name : record.hosts) {
+      if (!owners.contains(compose::host_part(name))) routes.try_emplace(name, Route{app, {}});
+    }
+  }
+}
+
+std::set<std::string> held_routes(const std::vector<Service>& services, const std::set<std::string>& apps) {
+  std::set<std::string> names;
+  for (const Service& service : services) {
+    if (!is_public(service) || !apps.contains(service.app) || service.update.order == UpdateOrder::kStartFirst ||
+        (service.replicas == 0 && !service.is_global()))
+      continue;
+    for (const compose::PublicHost& host : hosts_in(service.labels)) names.insert(host.name);
+  }
+  return names;
+}
+
 HandoverStep next_handover_step(const DockerView& docker, const std::set<std::string>& leaving, Duration now) {
   std::vector<const SwarmNode*> staying;
   std::set<std::string> staying_ids;

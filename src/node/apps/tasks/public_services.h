@@ -15,6 +15,12 @@ namespace terrace::node {
 // Returns the routes of Docker's services. If two applications have a host, the one with the older service keeps it.
 Routes routes_of(const std::vector<Service>& services);
 
+// Adds a route without a service for each host of a record that no application has. Crawlers take a 404 as final.
+void add_lost_routes(const AppRecords& records, Routes& routes);
+
+// Returns the routes of these applications whose tasks stop before their successors start.
+std::set<std::string> held_routes(const std::vector<Service>& services, const std::set<std::string>& apps);
+
 // Returns whether a forced update of a service in Docker starts new tasks first, and leaves no data behind.
 bool restarts_unnoticed(const Service& service);
 

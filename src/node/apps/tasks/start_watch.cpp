@@ -4,7 +4,10 @@
 #include <set>
 #include <string>
 
+#include <fmt/format.h>
+
 #include "app/public_hosts.h"
+#include "base/age.h"
 #include "base/text.h"
 #include "compose/syntax.h"
 #include "docker/labels.h"
@@ -41,6 +44,19 @@ Duration time_after_crash(const Slot& slot) {
 }
 
 }  // namespace
+
+std::string awaited_by_start(const TaskList& tasks, Duration now) {
+  constexpr Duration kQuickStart = std::chrono::seconds(5), kLongInterval = std::chrono::minutes(1);
+  for (const SwarmTask* task : tasks) {
+    const Duration age = now - task->status_time;
+    if (!task->should_run() || task->state != TaskState::kStarting || age < kQuickStart) continue;
+    if (task->spec.has_probe) return task->closed_port;
+    if (age < task->first_check)
+      return fmt::format("its first health check is due {} after its start{}", elapsed_text(task->first_check),
+                         task->first_check < kLongInterval ? "" : ". To shorten that, set healthcheck.start_period");
+  }
+  return {};
+}
 
 Duration watched_until(const Service& service, const std::vector<Slot>& slots) {
   Duration until{0};

@@ -11,4 +11,7 @@ namespace terrace::node {
 // Returns the wall time from which all running tasks count as started. A service with its own `monitor` needs no more.
 Duration watched_until(const Service& service, const std::vector<Slot>& slots);
 
+// Returns ServiceView::awaits.
+std::string awaited_by_start(const TaskList& tasks, Duration now);
+
 }  // namespace terrace::node

@@ -29,6 +29,8 @@ std::string with_registry_error(const std::string& error, const std::string& sai
 void add_what_its_node_sees(SwarmTask& task, const WorkerReport& report) {
   if (report.open_ports.contains(task.id)) task.open_ports = report.open_ports.at(task.id);
   task.is_ready = report.ready.contains(task.id);
+  if (report.closed_ports.contains(task.id)) task.closed_port = report.closed_ports.at(task.id);
+  if (report.first_checks.contains(task.id)) task.first_check = std::chrono::seconds(report.first_checks.at(task.id));
   if (report.enders && report.enders->contains(task.id)) task.ender = report.enders->at(task.id);
 }
 

@@ -292,6 +292,7 @@ void add_progress(ServiceView& view, const Service& service, const Tasks& tasks,
   view.has_crashed = !service.update.allows_failures && tasks.has_crashed_in_update();
   view.tried = tasks.first_try();
   view.watched_until = watched_until(service, tasks.slots());
+  view.awaits = awaited_by_start(tasks.all(), now);
   view.retries = label_number(service.labels, kRetriesLabel);
 }
 

@@ -8,6 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "records/apps.h"
 #include "records/fields.h"
 
 namespace terrace::node {
@@ -20,10 +21,12 @@ inline constexpr const char* kOutputTickets = "terrace/output-requests/";  // in
 inline constexpr const char* kVolumePathsPath = "/volume-paths";  // ?container=ID; it needs no ticket
 
 struct ContainerVolumes {
-  std::map<std::string, bool> paths;  // as in VolumePaths
+  VolumePaths paths;
+  std::optional<ImageCheck> check = {};
 };
 inline void describe(Fields& fields, ContainerVolumes& volumes) {
   fields.required("paths", volumes.paths);
+  fields.optional("check", volumes.check);
 }
 
 struct OutputTicket {

@@ -79,6 +79,11 @@ void parse_starts_and_ends(const Json& document, WorkerReport& report) {
         report.open_ports[task].insert(port.get<uint16_t>());
     }
   }
+  for (const auto& [task, seconds] : object_at(document, "first_checks").items()) {
+    if (seconds.is_number_unsigned() && report.first_checks.size() < kMaxReportedTasks)
+      report.first_checks[task] = seconds.get<uint32_t>();
+  }
+  report.has_probe = flag_at(document, "probe");
   for (const auto& [key, tasks] : {std::pair("ready", &report.ready), std::pair("one_address", &report.one_address)}) {
     for (const std::string& task : strings_at(document, key)) {
       if (tasks->size() < kMaxReportedTasks) tasks->insert(task);
@@ -120,6 +125,8 @@ std::string to_text(const WorkerReport& report) {
   if (!report.open_ports.empty()) document["open_ports"] = report.open_ports;
   if (!report.ready.empty()) document["ready"] = report.ready;
   if (!report.one_address.empty()) document["one_address"] = report.one_address;
+  if (!report.first_checks.empty()) document["first_checks"] = report.first_checks;
+  if (report.has_probe) document["probe"] = true;
   if (!report.disk.empty()) document["disk"] = report.disk;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))

@@ -44,6 +44,8 @@ struct WorkerReport {
   std::set<std::string> ready = {};                      // see SwarmTask::is_ready
   std::set<std::string> one_address = {};                // the public tasks that listen on only one of their addresses
   std::string disk = {};  // the ID of the data disk that `inventory` was taken from; empty if that is unknown
+  std::map<std::string, uint64_t> first_checks = {};  // first_check_delay() in seconds, by task, unless it is 0
+  bool has_probe = false;
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance

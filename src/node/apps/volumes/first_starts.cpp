@@ -41,6 +41,7 @@ void follow_first_start(const VolumeView& view, const Writers& writers, VolumeCo
     has_run = has_run || task->is_running() || task->state == TaskState::kComplete;
     if (!task->should_run() || task->state != TaskState::kStarting) continue;
     is_starting = true;
+    if (task->spec.has_probe) continue;  // the program may never listen, and nothing would end that start
     if (view.now - whole_seconds(task->status_time) >= kShortestFillSeconds && !is_known_empty(view, copy))
       copy.first_task = task->id;
   }

@@ -1,0 +1,70 @@
+#include "node/apps/tasks/stopping.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "app/stop_order.h"
+#include "base/duration.h"
+#include "compose/https_label.h"
+#include "compose/image_settings.h"
+
+namespace terrace::node {
+
+namespace {
+
+constexpr Duration kStopReportTime = std::chrono::minutes(1);  // a task that outlasts this, too, is stuck
+
+// terrace has given it that time. A program that ignores SIGTERM would delay each command for so long.
+bool only_finishes_requests(const SwarmTask& task) {
+  const auto is_of_proxies = [](const TaskAddress& each) { return each.network.ends_with(compose::kHttpsNetwork); };
+  return std::ranges::any_of(task.addresses, is_of_proxies) &&
+         task.spec.stop_grace == parse_duration(compose::kTimeForOpenRequests).value_or(Duration{0});
+}
+
+// `service` is null once it is removed. A node that is about to leave stops some tasks itself.
+bool is_stopping(const SwarmTask& task, const Service* service, const SwarmNode& node, Duration now) {
+  if (!task.should_run()) return now - task.updated < task.spec.stop_grace + kStopReportTime;
+  return service == nullptr ||
+         (service->labels.contains(kFinishesLabel) && label_text(node.labels, kHandoverLabel) == "true");
+}
+
+}  // namespace
+
+std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView& docker, Duration now) {
+  std::map<std::string, const Service*> services;
+  std::map<std::string, const SwarmNode*> nodes;
+  for (const Service& each : docker.services) services[each.id] = &each;
+  for (const SwarmNode& each : docker.nodes) nodes[each.id] = &each;
+  std::map<std::string, std::vector<StoppingTask>> found;
+  for (const SwarmTask& task : docker.tasks) {
+    const std::string app = label_text(task.spec.labels, kStackLabel);
+    const SwarmNode* node = nodes[task.node_id];
+    const Service* service = services[task.service_id];
+    const bool has_program = task.state == TaskState::kStarting || task.state == TaskState::kRunning;
+    if (!has_program || app.empty() || task.spec.labels.contains(kRunLabel) || node == nullptr || !node->is_up() ||
+        only_finishes_requests(task) || !is_stopping(task, service, *node, now))
+      continue;
+    const std::string name = service != nullptr ? service->name : task.spec.alias.empty() ? task.id : task.spec.alias;
+    found[app].push_back(
+        {task.slot == 0 ? name : fmt::format("{}.{}", name, task.slot), node->display_name(), task.spec.stop_grace});
+  }
+  for (auto& [app, tasks] : found) std::ranges::sort(tasks, {}, &StoppingTask::text);
+  return found;
+}
+
+std::map<std::string, Duration> finishing_services(const std::vector<Service>& services) {
+  std::map<std::string, Duration> times;
+  for (const Service& each : services) {
+    if (each.labels.contains(kFinishesLabel)) times[each.full_name] = std::min(each.task.stop_grace, kLongestDrain);
+  }
+  return times;
+}
+
+Duration longest_finish(const std::vector<Service>& services) {
+  Duration longest{0};
+  for (const auto& [name, time] : finishing_services(services)) longest = std::max(longest, time);
+  return longest;
+}
+
+}  // namespace terrace::node

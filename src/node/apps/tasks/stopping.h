@@ -1,0 +1,23 @@
+// The tasks that take their stop_grace_period, and the services that stop before the others. These are pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "docker/docker_view.h"
+#include "records/apps_report.h"
+
+namespace terrace::node {
+
+// The swarm leader lists finishing_services() here, as a JSON object with seconds.
+inline constexpr const char* kFinishingKey = "terrace/finishing";
+
+// Returns the tasks that a command waits for, by application. `now` is wall time.
+std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView& docker, Duration now);
+
+// Returns how long a node waits for each service with kFinishesLabel, by its full name.
+std::map<std::string, Duration> finishing_services(const std::vector<Service>& services);
+Duration longest_finish(const std::vector<Service>& services);
+
+}  // namespace terrace::node
