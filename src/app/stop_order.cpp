@@ -33,7 +33,7 @@ std::string text_with_hosts(const Composition& composition, const std::string& n
 
 // Many files have no depends_on for a database or a cache.
 ServiceNeeds needs_in(const Composition& composition, const AppServices& services) {
-  static const RE2 kHost(R"re((?:://|@|(?i:host|server|addr)\w*"?[:=]"?)([\w-]+)[^\w:-]|([\w-]+):\d)re", RE2::Latin1);
+  static const RE2 kHost(R"re((?:://|@|(?i:host|server|addr)\w*"?[:=]"?)([\w-]+)[^\w:@-]|([\w-]+):\d)re", RE2::Latin1);
   ServiceNeeds needs;
   for (const auto& [name, service] : services) {
     std::set<std::string>& own = needs[name];

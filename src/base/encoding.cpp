@@ -129,7 +129,7 @@ std::string base64_url(std::string_view bytes) {
 std::optional<std::string> base64_decode_strictly(std::string_view text) {
   std::string clean(text);
   std::erase_if(clean, [](char c) { return c == '\n' || c == '\r'; });
-  const auto is_digit = [](unsigned char c) { return kBase64Values[c] >= 0; };
+  const auto is_digit = [](unsigned char c) { return kBase64Values[c] >= 0 && c != '-' && c != '_'; };
   const std::string_view padding(std::find_if_not(clean.begin(), clean.end(), is_digit), clean.end());
   if (clean.size() % 4 != 0 || !std::string_view("==").starts_with(padding)) return std::nullopt;
   return base64_decode(clean);

@@ -72,7 +72,9 @@ Service parse_service_spec(const Json& spec) {
 Service parse_service(const Json& object) {
   Service service = parse_service_spec(object_at(object, "Spec"));
   service.id = text_at(object, "ID");
-  service.previous_task = parse_task_spec(object_at(object_at(object, "PreviousSpec"), "TaskTemplate"));
+  const nlohmann::json& previous = object_at(object_at(object, "PreviousSpec"), "TaskTemplate");
+  service.previous_task = parse_task_spec(previous);
+  service.keeps_tasks = !previous.empty() && previous == service.task_template();
   const Json& update = object_at(object, "UpdateStatus");
   service.update.state = parse_update_state(text_at(update, "State"));
   service.update.message = text_at(update, "Message");

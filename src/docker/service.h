@@ -51,6 +51,7 @@ struct Service {
   std::vector<ServicePort> ports = {};
   nlohmann::json spec = nlohmann::json::object();  // as Docker sent it, for updates
   TaskSpec previous_task = {};                     // before the last update
+  bool keeps_tasks = false;                        // that update has not changed the task
   ServiceUpdate update = {};
   uint64_t version = 0;
   uint64_t job_iteration = 0;

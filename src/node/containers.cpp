@@ -71,7 +71,7 @@ Containers::Containers(const Parts& parts)
                                 [this] { return probes_.ingress_address(); }, registry_, log_}),
       disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
                             data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
-                            [this] { follow_disk(); }, check_unused, [this] { return finisher_.finish(); }}) {
+                            [this] { follow_disk(); }, check_unused, &finisher_}) {
   if (!is_on() || parts.groups == nullptr) return;
   const ProgramEffects& effects = parts.effects;
   terms_.emplace(Applications::Parts{
@@ -267,7 +267,7 @@ Task<bool> Containers::may_reboot(bool is_update) {
   }
   const SwarmPolicy policy;
   const Duration timeout = policy.reboot_timeout + (proxy_ && proxy_->is_on() ? policy.handover_timeout : Duration{0});
-  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= timeout);
+  co_return is_empty_ || (leaves_since_ && now - *leaves_since_ >= timeout + finisher_.time_for_rest());
 }
 
 // All sites are down from the first task's stop, so the reboot follows the last one at once.

@@ -124,7 +124,7 @@ std::vector<SecretVariable> take_secret_variables(Json& document) {
     const std::string password =
         compose::secret_of_variable(text_at(compose::deploy_labels(service), compose::kPasswordLabel));
     if (document["secrets"].contains(password))
-      variables.push_back({name, "", text_at(document["secrets"][password], "name")});
+      variables.push_back({name, std::nullopt, text_at(document["secrets"][password], "name")});
   }
   return variables;
 }
@@ -203,7 +203,7 @@ std::string with_secret_variables(const Rendering& rendering, const std::map<std
     if (!document["services"].contains(each.service)) continue;  // it is spared
     std::string text = values.at(each.secret);
     text.erase(text.find_last_not_of("\r\n") + 1);  // as the shell does with $(cat FILE)
-    if (each.name.empty()) {
+    if (!each.name) {
       // A salt that stays the same for one value leaves the routes alone in other deploys.
       const std::string salt = short_hash(bucket + "/" + each.secret);
       document["services"][each.service]["deploy"]["labels"][compose::kPasswordLabel] =
@@ -214,7 +214,7 @@ std::string with_secret_variables(const Rendering& rendering, const std::map<std
     compose::escape_dollars(value);
     Json& environment = document["services"][each.service]["environment"];
     if (!environment.is_object()) environment = Json::object();
-    environment[each.name] = std::move(value);
+    environment[*each.name] = std::move(value);
   }
   return json_text(document, 2) + "\n";
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,8 @@ struct NewSecret {
 // A variable whose value is a secret, or a host's password.
 struct SecretVariable {
   std::string service;
-  std::string name;    // empty for a password
-  std::string secret;  // its name in Docker
+  std::optional<std::string> name;  // a password has none
+  std::string secret;               // its name in Docker
 };
 
 // What the swarm leader adds to a service of the Compose file.

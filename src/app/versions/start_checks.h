@@ -20,7 +20,7 @@ void add_start_check(const AppService& typed, const ImageCheck& image, nlohmann:
 // Returns the entry of `volumes` with the probe.
 nlohmann::json probe_mount();
 
-// Reads a container's Config.
+// Reads a container's Config. A start period counts only if it is as long as the interval.
 ImageCheck image_check_in(const nlohmann::json& settings);
 
 }  // namespace terrace::inline app

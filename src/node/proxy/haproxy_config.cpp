@@ -65,6 +65,7 @@ frontend admin
 
 frontend public
   bind :{port}
+  bind {predecessor} name predecessor
   # Neither the query nor a header: they can have secrets. node/proxy/request_log.h reads these lines.
   log global
   log-format "request %[var(txn.app)] %b %s %si %ST %Ta %ts %HM %{{+Q,+E}}HPO"
@@ -107,9 +108,10 @@ constexpr const char* kProxyServers =
     "  server-template {service}. 64 tasks.{app}_{service}.{network}:{port} resolvers docker resolve-prefer ipv4 "
     "init-addr none\n";
 
-// Nothing listens on that port. So HAProxy tries again each second, with a task as soon as there is one. Only this
-// server has limits, so connslots is positive if it is alone, and -1 if there is a task.
-constexpr const char* kProxyHold = R"(  server {server} 127.0.0.1:1 backup maxconn 8000 maxqueue 1{state}
+// Nothing listens on that port. So HAProxy tries again each second, with a task as soon as there is one. A process
+// that is replaced would never find that task, so its successor does listen there. Only this server has limits, so
+// connslots is positive if it is alone, and -1 if there is a task.
+constexpr const char* kProxyHold = R"(  server {server} {socket} backup maxconn 8000 maxqueue 1{state}
   acl crowded be_conn gt 1000
   acl crowded fe_conn(public) gt 6000
   http-request return status 503 hdr Retry-After 5 if crowded {{ connslots gt 0 }}
@@ -137,9 +139,9 @@ constexpr const char* kProxyPathRules = R"(  http-request deny deny_status 400 u
 constexpr const char* kProxyAllowed = "  acl allowed \"req.fhdr(x-forwarded-for),word(-1,', ')\" -m ip {}\n";
 constexpr const char* kProxyAllowRule = "  http-request deny unless allowed { req.fhdr_cnt(x-forwarded-for) eq 1 }\n";
 
-// Any user's name will do. The program does not get the password.
+// Any user's name will do. The program does not get the password, and so a held request no longer has it.
 constexpr const char* kProxyPassword = R"(  http-after-response set-header X-Robots-Tag "noindex, nofollow"
-  http-request auth realm {realm} unless {{ http_auth_pass,hmac(sha256,{salt}),hex,lower -m str {hash} }}
+  http-request auth realm {realm} unless {{ http_auth_pass,hmac(sha256,{salt}),hex,lower -m str {hash} }} || {{ so_name predecessor }}
   http-request del-header authorization
 )";
 
@@ -147,6 +149,10 @@ constexpr const char* kProxyPassword = R"(  http-after-response set-header X-Rob
 std::string backend_name(std::string route_name) {
   std::ranges::replace(route_name, '/', ':');
   return route_name;
+}
+
+std::string hold_socket(int turn) {
+  return fmt::format("127.0.0.1:{}", kProxyHealthPort + 1 + turn);
 }
 
 // Returns the text as one word of HAProxy's configuration, in which no character has a meaning.
@@ -185,7 +191,8 @@ std::string private_paths_text(const std::string& name, const Routes& routes) {
   return text;
 }
 
-std::string backend_text(const std::string& name, const Routes& routes, bool is_held) {
+std::string backend_text(const std::string& name, const ProxyConfig& config) {
+  const Routes& routes = config.routes;
   const Route& route = routes.at(name);
   if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
   std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
@@ -196,7 +203,8 @@ std::string backend_text(const std::string& name, const Routes& routes, bool is_
     text += fmt::format(kProxyMaintenance,
                         proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));
   if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
-  text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("state", is_held ? "" : " disabled"));
+  text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("socket", hold_socket(config.turn)),
+                      fmt::arg("state", config.held.contains(name) ? "" : " disabled"));
   for (const auto& [service, port] : route.ports)
     text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
                         fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
@@ -207,7 +215,7 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   std::string servers, paths, backends;
   for (const auto& [name, route] : config.routes) {
     if (route.has_service()) servers += fmt::format("{}=%[connslots({}),neg] ", name, proxy_backend(name));
-    backends += backend_text(name, config.routes, config.held.contains(name));
+    backends += backend_text(name, config);
   }
   // The longer of two paths comes first.
   for (const auto& [name, route] : std::views::reverse(config.routes)) {
@@ -219,11 +227,16 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
                      fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
                      fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths),
-                     fmt::arg("admin_socket", kProxyAdminSocket)) +
+                     fmt::arg("admin_socket", kProxyAdminSocket),
+                     fmt::arg("predecessor", hold_socket(1 - config.turn))) +
          backends;
 }
 
 }  // namespace
+
+void ProxyConfig::follow(const std::string& predecessor) {
+  turn = predecessor.find("bind " + hold_socket(1)) == std::string::npos ? 0 : 1;
+}
 
 std::string ProxyConfig::id() const {
   return hex_encode(sha256(proxy_text({routes, is_ready}, "")).substr(0, 8));

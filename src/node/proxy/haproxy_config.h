@@ -8,9 +8,14 @@
 namespace terrace::node {
 
 struct ProxyConfig {
-  Routes routes;                    // as parse_routes() accepts them
-  bool is_ready = false;            // the load balancer's health check succeeds
-  std::set<std::string> held = {};  // the routes that begin with their kHoldServer switched on; no part of id()
+  Routes routes;          // as parse_routes() accepts them
+  bool is_ready = false;  // the load balancer's health check succeeds
+  // These two are no part of id().
+  std::set<std::string> held = {};  // the routes that begin with their kHoldServer switched on
+  int turn = 0;                     // 0 or 1: which of two sockets that server has
+
+  // Takes over the held requests of the configuration with this text.
+  void follow(const std::string& predecessor);
 
   // The health check responds with this, which shows the configuration that HAProxy has loaded.
   std::string id() const;

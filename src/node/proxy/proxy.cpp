@@ -1,7 +1,5 @@
 #include "node/proxy/proxy.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "base/age.h"
@@ -163,7 +161,6 @@ Task<Status<>> Proxy::observe() {
     loaded_routes_.clear();
   } else if (view_.routes && health->config == ProxyConfig{*view_.routes, true}.id()) {
     loaded_routes_ = routes_id(accepted_);
-    view_.loaded = view_.routes;
   } else if (loaded_routes_.empty()) {
     loaded_routes_ = "unknown";
   }
@@ -172,10 +169,6 @@ Task<Status<>> Proxy::observe() {
   if (state(health) != state(view_.health)) changed_ = now;
   view_.health = std::move(health);
   view_.unchanged = now - changed_;
-  const bool is_holding =
-      std::ranges::any_of(unserved_, [&](const auto& each) { return holds_.routes().contains(each); });
-  holds_since_ = is_holding ? std::optional(holds_since_.value_or(now)) : std::nullopt;
-  view_.holding = is_holding ? std::optional(now - *holds_since_) : std::nullopt;
   if (view_.reload) view_.reload->age = now - reloaded_;
   if (view_.trial) view_.trial->age = now - tried_;
   if (view_.is_running && !unconfirmed_networks_.empty()) co_await inspect_failed_connections();
@@ -301,6 +294,7 @@ Words Proxy::haproxy_command(Words options, const std::string& file) const {
 
 Status<> Proxy::write_config(const std::string& file, ProxyConfig config) {
   config.held = holds_.routes();
+  config.follow(parts_.files.read(join_path(parts_.folder, kLoadedFile)).value_or(""));
   Status<FileError> written = parts_.files.make_directories(parts_.folder, 0755);
   if (written.ok()) written = parts_.files.write_atomic(join_path(parts_.folder, file), config.text(), 0644);
   if (!written.ok()) return Failure{written.error().message};

@@ -91,8 +91,7 @@ class Proxy {
   std::set<std::string> unconfirmed_networks_;  // failed ones, until Docker has said whether it has recorded them
   std::set<std::string> unserved_;
   std::string loaded_routes_;
-  std::string error_;                    // of the last step
-  std::optional<Duration> holds_since_;  // the start of ProxyView::holding
+  std::string error_;  // of the last step
   RequestHolds holds_{{parts_.loop, parts_.network, parts_.docker, parts_.etcd, parts_.endpoints, parts_.log,
                        kProxyContainer, [this] { return is_on() && view_.health.has_value(); }}};
   WarnOnce warnings_{parts_.log};

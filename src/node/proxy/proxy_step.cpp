@@ -32,14 +32,6 @@ bool may_be_ready(const ProxyPolicy& policy, const ProxyView& view, const std::s
   return wanted.empty() || std::ranges::any_of(wanted, has_joined);
 }
 
-bool waits_for_held_requests(const ProxyPolicy& policy, const ProxyView& view, const Routes& routes) {
-  if (!view.holding || *view.holding >= policy.hold_timeout || !view.loaded) return false;
-  return std::ranges::none_of(routes, [&](const auto& each) {
-    const auto before = view.loaded->find(each.first);
-    return each.second.guard && (before == view.loaded->end() || before->second.guard != each.second.guard);
-  });
-}
-
 }  // namespace
 
 ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
@@ -60,8 +52,6 @@ ProxyStep next_proxy_step(const ProxyPolicy& policy, const ProxyView& view) {
   for (const std::string& each : wanted) {
     if (!view.networks.contains(each) && !view.failed_networks.contains(each)) return {ProxyMove::kConnect, {}, each};
   }
-  if (!is_loaded && config.is_ready && view.health->is_ready && waits_for_held_requests(policy, view, config.routes))
-    return {};
   if (!is_loaded) return load(policy, view, config);
   for (const std::string& each : view.networks) {
     if (!wanted.contains(each)) return {ProxyMove::kDisconnect, {}, each};

@@ -23,8 +23,6 @@ struct ProxyPolicy {
   Duration reload_pause = std::chrono::seconds(2);
   Duration reload_timeout = std::chrono::seconds(15);
   Duration trial_pause = std::chrono::seconds(15);
-  // A reload would strand the held requests. So one that restricts no route waits for their task, for so long.
-  Duration hold_timeout = std::chrono::seconds(30);
   bool connect_first = true;
   bool fail_health_check_first = true;
   bool try_before_replacing = true;
@@ -63,8 +61,6 @@ struct ProxyView {
   // Docker has recorded a connection that failed midway, as on a full disk. It can neither finish nor undo that one.
   bool is_half_connected = false;
   std::optional<ProxyTrial> trial;  // the last one since then
-  std::optional<Duration> holding;  // for how long a held route has had no server
-  std::optional<Routes> loaded;     // the last ones that this agent has seen the proxy use
 };
 
 struct ProxyStep {

@@ -1,5 +1,5 @@
 // Lets a proxy hold the requests of the routes that the swarm leader names, while a deploy replaces their only tasks.
-// It switches kHoldServer at run time: a process that a reload has replaced would never find the new task.
+// It switches kHoldServer at run time, because a reload would end all WebSockets an hour later.
 #pragma once
 
 #include <functional>

@@ -198,10 +198,11 @@ Task<bool> DataDisk::drain(DiskOrder order) {
     for (const std::string& image : order.images) pulls.add(pull(image));
     co_await pulls.join();
   }
-  if (parts_.finish) {
-    Task<bool> finishing = parts_.finish();
-    const bool has_finished = co_await finishing;
+  Duration timeout = SwarmPolicy{}.drain_timeout;
+  if (parts_.finisher != nullptr) {
+    const bool has_finished = co_await parts_.finisher->finish();
     if (!has_finished && phase_ == Phase::kInUse) co_return false;
+    timeout += parts_.finisher->time_for_rest();
   }
   const Result<bool> is_busy = co_await has_replicated_tasks(parts_.docker);
   const Duration now = parts_.loop.clock().monotonic();
@@ -216,7 +217,7 @@ Task<bool> DataDisk::drain(DiskOrder order) {
     const bool had_no_tasks = phase_ == Phase::kInUse && !order.volume.empty();
     co_return had_no_tasks || now - *idle_since_ >= kTaskReportDelay;
   }
-  if (phase_ == Phase::kDraining) co_return waited >= SwarmPolicy{}.drain_timeout;
+  if (phase_ == Phase::kDraining) co_return waited >= timeout;
   enter(Phase::kDraining);
   co_return false;
 }

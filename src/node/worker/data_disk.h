@@ -13,6 +13,7 @@
 #include "base/processes.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
+#include "node/worker/task_finisher.h"
 #include "records/swarm.h"
 
 namespace terrace::node {
@@ -51,7 +52,7 @@ class DataDisk {
     std::function<bool()> has_proxy;   // returns whether the proxy runs
     std::function<void()> changed;     // is called after a change of phase()
     std::function<Status<>(const std::string&)> check_device = check_unused;
-    std::function<Task<bool>()> finish = {};  // TaskFinisher::finish()
+    TaskFinisher* finisher = nullptr;
   };
   explicit DataDisk(Parts parts) : parts_(std::move(parts)) {}
 

@@ -1,6 +1,7 @@
 #include "node/worker/task_finisher.h"
 
 #include "app/stop_order.h"
+#include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/tasks/stopping.h"
 
@@ -40,6 +41,8 @@ Task<Result<bool>> TaskFinisher::stop_tasks() {
   if (!stored.ok()) co_return Failure{stored.error()};
   if (!*stored) co_return true;
   const nlohmann::json seconds = checked_json((*stored)->value);
+  attempt_->rest =
+      std::chrono::seconds(std::min<uint64_t>(number_at(seconds, kOtherServices), whole_seconds(kLongestDrain)));
   const std::string path = docker_path("/containers/json", {{"label", {kServiceIdLabel}}});
   const DockerEngine::Response running = co_await parts_.docker.get(path);
   if (!running.ok()) co_return Failure{running.error().message};

@@ -29,6 +29,8 @@ class TaskFinisher {
 
   // Returns whether the drain may begin. Call it every few seconds until the node has left.
   Task<bool> finish();
+  // Returns how much longer than usual that drain may take.
+  Duration time_for_rest() const { return attempt_ ? attempt_->rest : Duration{0}; }
   bool needs_pause() const { return attempt_ && attempt_->paused && is_current(); }
 
  private:
@@ -38,6 +40,7 @@ class TaskFinisher {
     std::optional<Duration> paused = {};
     std::set<std::string> stopped = {};  // containers
     bool is_done = false;
+    Duration rest{0};
   };
   bool is_current() const;
   Task<Result<bool>> stop_tasks();

@@ -69,7 +69,7 @@ class Guards(unittest.TestCase):
         text = subprocess.check_output([program], input=json.dumps(ROUTES), text=True)
         # Only the addresses are the test's.
         text = re.sub(r"bind :(\d+)", rf"bind unix@{folder}/\1", text).replace("maxconn 8000", "maxconn 100")
-        text = text.replace("/dev/shm", str(folder))
+        text = text.replace("/dev/shm", str(folder)).replace("bind 127.0.0.1:", f"bind unix@{folder}/")
         text = re.sub(r"server-template .*", f"server echo 127.0.0.1:{port}", text)
         (folder / "haproxy.cfg").write_text(text)
         cls.socket = folder / "9980"

@@ -1,7 +1,9 @@
 """Held requests in the real HAProxy, with a worker's configuration."""
 
+import base64
 import concurrent.futures
 import csv
+import hmac
 import json
 import os
 import pathlib
@@ -16,23 +18,45 @@ import web_servers
 from polling import until
 
 HOST, LOST_HOST, LIMIT = "shop.example.com", "blog.example.com", 3
-ROUTES = {"hosts": {HOST: {"app": "shop", "ports": {"web": 80}}, LOST_HOST: {"app": "blog", "ports": {}}}}
+SALT = "0123456789ab"
+HASH = f"{SALT}:{hmac.new(SALT.encode(), b'secret', 'sha256').hexdigest()}"
+LOGIN = f"Authorization: Basic {base64.b64encode(b'ada:secret').decode()}"
+ROUTES = {
+    "hosts": {LOST_HOST: {"app": "blog", "ports": {}}},
+    "private": {HOST: {"app": "shop", "ports": {"web": 80}, "password": HASH}},
+}
 
 
 class Holds(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="proxy-")))
-        port = self.enterContext(web_servers.echo_server())
-        program = pathlib.Path(os.environ["TERRACE"]).with_name("proxy-config")
-        text = subprocess.check_output([program], input=json.dumps(ROUTES), text=True)
-        # Only the addresses and the numbers are the test's.
-        text = re.sub(r"bind :(\d+)", rf"bind unix@{folder}/\1", text).replace("/dev/shm", str(folder))
-        text = text.replace("maxconn 8000", "maxconn 100").replace("be_conn gt 1000", f"be_conn gt {LIMIT}")
-        text = re.sub(r"server-template .*", f"server task 127.0.0.1:{port} disabled", text)
-        (folder / "haproxy.cfg").write_text(text)
+        self.port = self.enterContext(web_servers.echo_server())
+        self.hold_ports = {"9982": web_servers.free_port(), "9983": web_servers.free_port()}
+        self.configure()
         haproxy = str(shutil.which("haproxy", path=f"{nodes.PROGRAMS}:/usr/sbin"))
-        command = [haproxy, "-db", "-f", f"{folder}/haproxy.cfg"]
+        command = [haproxy, "-W", "-db", "-S", f"{folder}/master", "-f", f"{folder}/haproxy.cfg"]
         self.enterContext(web_servers.running(command, folder / "9980", folder))
+
+    def configure(self, *predecessor: str) -> None:
+        program = pathlib.Path(os.environ["TERRACE"]).with_name("proxy-config")
+        self.text = subprocess.check_output([program, *predecessor], input=json.dumps(ROUTES), text=True)
+        # Only the addresses and the numbers are the test's.
+        text = re.sub(r"bind :(\d+)", r"bind unix@/dev/shm/\1", self.text).replace("/dev/shm", str(self.folder))
+        text = re.sub(r"(?<=127.0.0.1:)998[23]", lambda port: str(self.hold_ports[port[0]]), text)
+        text = text.replace("maxconn 8000", "maxconn 100").replace("be_conn gt 1000", f"be_conn gt {LIMIT}")
+        text = re.sub(r"server-template .*", f"server task 127.0.0.1:{self.port} disabled", text)
+        (self.folder / "haproxy.cfg").write_text(text)
+
+    def reload(self) -> None:
+        def process() -> str:
+            return str(re.findall(r"pid = </b> *(\d+)", self.admin("/"))[0])
+
+        before = process()
+        self.configure(self.text)
+        master = until("the master listens", lambda: web_servers.connect(self.folder / "master"), eager=True)
+        with master:
+            master.sendall(b"reload\n")
+            until("a new process answers", lambda: process() != before, eager=True)
 
     def admin(self, path: str, *options: str) -> str:
         command = ["curl", "-sS", "--unix-socket", f"{self.folder}/admin.sock", *options, f"http://proxy{path}"]
@@ -46,7 +70,7 @@ class Holds(unittest.TestCase):
         return next(int(row["scur"]) for row in rows if (row["# pxname"], row["svname"]) == (f"host.{HOST}", "BACKEND"))
 
     def status(self, host: str = HOST) -> int:
-        return web_servers.ask(self.folder / "9980", "/", [f"Host: {host}"]).status
+        return web_servers.ask(self.folder / "9980", "/", [f"Host: {host}", LOGIN]).status
 
     def has_task(self) -> bool:
         name, _, count = web_servers.ask(self.folder / "9981", "/servers", []).body.decode().partition("=")
@@ -63,6 +87,17 @@ class Holds(unittest.TestCase):
             self.switch_on("task")
             self.assertEqual([each.result() for each in held], [200] * LIMIT)
         self.assertTrue(self.has_task())
+
+    def test_held_requests_outlast_reloads(self) -> None:
+        self.switch_on("held")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            held = pool.submit(self.status)
+            for _ in range(3):
+                until("it waits in the newest process", lambda: self.waiting() == 1, eager=True)
+                self.reload()
+            self.assertEqual(web_servers.ask(self.folder / "9980", "/", [f"Host: {HOST}"]).status, 401)
+            self.switch_on("task")
+            self.assertEqual(held.result(), 200)
 
 
 if __name__ == "__main__":

@@ -429,7 +429,7 @@ TEST_F(AppsController, TheDeployFollowsALookUpWithoutAPause) {
   EXPECT_EQ(hurries_, 1);
   deploy_pass();
   EXPECT_THAT(fake_.deployed, ElementsAre("shop"));
-  EXPECT_EQ(hurries_, 1);
+  EXPECT_EQ(hurries_, 2) << "the next application's turn";
 }
 
 TEST_F(AppsController, DeployerDoesNotRetryARejectedVersion) {

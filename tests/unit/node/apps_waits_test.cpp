@@ -17,7 +17,6 @@
 #include "node/apps/tasks/public_services.h"
 #include "node/apps/tasks/start_watch.h"
 #include "node/apps/tasks/stopping.h"
-#include "node/proxy/proxy_step.h"
 
 namespace terrace::node::waits_test {
 
@@ -85,7 +84,9 @@ TEST(AppsStartChecks, NeedTheProbeAndADockerWithStartIntervalOnEachNode) {
 TEST(AppsStartChecks, HaveTheTimesOfTheFirstCheck) {
   for (const auto& [stated, times] : {std::pair{"", "1s 30s"},
                                       {"interval: 5m", "1s 5m"},
-                                      {"start_period: 9s", "1s 9s"},
+                                      {"start_period: 9s", "1s 30s"},
+                                      {"start_period: 9m", "1s 9m"},
+                                      {"start_period: 0s", "1s 0s"},
                                       {"start_interval: 7s", "7s "},
                                       {"interval: 1s", " "}}) {
     const Json check = check_of(
@@ -203,12 +204,14 @@ TEST(AppsStopping, ATaskCountsUntilItsGracePeriodIsOver) {
   EXPECT_THAT(stopping_tasks(docker, minutes(1)), IsEmpty());
 }
 
-TEST(AppsStopping, NobodyWaitsForTheDefaultTimeOfAPublicTask) {
+TEST(AppsStopping, OnlyARemovalWaitsForTheDefaultTimeOfAPublicTask) {
   DockerView docker = with_stopping_worker();
   docker.tasks[0].spec.stop_grace = seconds(70);
   EXPECT_EQ(stopping_tasks(docker, seconds(1)).size(), 1);
   docker.tasks[0].addresses = {{"shop_https", "10.0.0.2"}};
   EXPECT_THAT(stopping_tasks(docker, seconds(1)), IsEmpty());
+  docker.services.clear();
+  EXPECT_EQ(stopping_tasks(docker, seconds(1)).size(), 1) << "it still has its network";
 }
 
 TEST(AppsStopping, ARolloutNeitherEndsNorTimesOutMeanwhile) {
@@ -243,25 +246,6 @@ TEST(AppsHolds, AreForTasksThatStopFirstInARollout) {
   services[0].update.order = UpdateOrder::kStopFirst;
   services[0].replicas = 0;
   EXPECT_THAT(held_routes(services, {"shop"}), IsEmpty());
-}
-
-TEST(AppsHolds, DelayAReloadUnlessItRestrictsARoute) {
-  const Routes loaded = {{"a.example.com", {"shop", {{"web", 80}}}}};
-  ProxyView view{.routes = loaded,
-                 .exists = true,
-                 .is_running = true,
-                 .networks = {"shop_https"},
-                 .health = ProxyHealth{true, ProxyConfig{loaded, true}.id()},
-                 .has_served = true,
-                 .holding = seconds(1),
-                 .loaded = loaded};
-  (*view.routes)["b.example.com"] = loaded.begin()->second;
-  EXPECT_EQ(next_proxy_step({}, view).kind, ProxyStep::Kind::kNothing);
-  view.holding = seconds(30);
-  EXPECT_EQ(next_proxy_step({}, view).kind, ProxyStep::Kind::kLoad);
-  view.holding = seconds(1);
-  (*view.routes)["a.example.com"].guard.emplace();
-  EXPECT_EQ(next_proxy_step({}, view).kind, ProxyStep::Kind::kLoad);
 }
 
 TEST(AppsRoutes, AHostThatANewSwarmLacksHasARouteWithoutAService) {

@@ -50,7 +50,7 @@ TEST(Https, APublicServiceJoinsTheProxiesAndStartsFirst) {
   EXPECT_EQ(document["services"]["web"]["networks"], Json::array({"default", "https"}));
   EXPECT_EQ(document["services"]["web"]["deploy"]["update_config"]["order"], "start-first");
   EXPECT_EQ(document["networks"]["https"], (Json{{"attachable", true}}));
-  EXPECT_THAT(package->warnings, testing::ElementsAre(HasSubstr("no healthcheck"), HasSubstr("one replica")));
+  EXPECT_THAT(package->warnings, testing::ElementsAre(HasSubstr("one replica")));
   EXPECT_FALSE(has_public_services(public_web("")->composition));
 }
 
@@ -203,7 +203,7 @@ TEST(Https, NamesFromEtcdStayTextInTheConfiguration) {
 
 TEST(Https, ABrokenNetworkDoesNotTakeTheNodeFromOtherApplications) {
   ProxyView view;
-  view.routes = Routes{{"a.example.com", {"shop", {}}}, {"b.example.com", {"blog", {}}}};
+  view.routes = Routes{{"a.example.com", {"shop", {{"web", 80}}}}, {"b.example.com", {"blog", {{"web", 80}}}}};
   view.exists = view.is_running = true;
   view.health.emplace();
   view.failed_networks = {"blog_https", "shop_https"};
@@ -219,7 +219,7 @@ TEST(Https, ABrokenNetworkDoesNotTakeTheNodeFromOtherApplications) {
 
 TEST(Https, TheFirstProxyWaitsForAServerOfEachHost) {
   ProxyView view;
-  view.routes = Routes{{"a.example.com", {"shop", {}}}};
+  view.routes = Routes{{"a.example.com", {"shop", {{"web", 80}}}}};
   view.exists = view.is_running = true;
   view.networks = {"shop_https"};
   view.health.emplace();
@@ -238,7 +238,7 @@ TEST(Https, TheFirstProxyWaitsForAServerOfEachHost) {
 TEST(Https, AHalfConnectedProxyTakesOtherStepsBetweenItsTrials) {
   const ProxyPolicy policy;
   ProxyView view;
-  view.routes = Routes{{"a.example.com", {"shop", {}}}};
+  view.routes = Routes{{"a.example.com", {"shop", {{"web", 80}}}}};
   view.exists = view.is_running = view.is_half_connected = true;
   view.health.emplace();
   view.trial = {false, policy.trial_pause};

@@ -294,14 +294,15 @@ Task<void> Deployer::prune(std::string app, AppRecord record) {
   if (objects.ok()) hurry_();
 }
 
-// The services that finish their work go first, while they still have the others.
+// The services that finish their work go first, while they still have the others. The networks stay until all tasks
+// have ended, or Docker would give their subnets to another application.
 Task<void> Deployer::remove(std::string app) {
-  std::vector<std::string> first;
+  std::vector<std::string> first, rest;
   for (const Service& each : observed_.docker().services) {
-    if (each.app == app && each.labels.contains(kFinishesLabel)) first.push_back(each.id);
+    if (each.app == app) (each.labels.contains(kFinishesLabel) ? first : rest).push_back(each.id);
   }
-  Task<Status<>> removal = first.empty() ? remove_stack(docker_, app) : remove_services(docker_, std::move(first));
-  const Status<> removed = co_await removal;
+  if (first.empty()) first = std::move(rest);
+  const Status<> removed = co_await remove_services(docker_, std::move(first));
   warnings_.check("removing " + app, removed);
 }
 

@@ -47,10 +47,13 @@ Duration time_after_crash(const Slot& slot) {
 
 std::string awaited_by_start(const TaskList& tasks, Duration now) {
   constexpr Duration kQuickStart = std::chrono::seconds(5), kLongInterval = std::chrono::minutes(1);
+  constexpr Duration kPortReportTime = std::chrono::seconds(20);
   for (const SwarmTask* task : tasks) {
     const Duration age = now - task->status_time;
     if (!task->should_run() || task->state != TaskState::kStarting || age < kQuickStart) continue;
-    if (task->spec.has_probe) return task->closed_port;
+    if (!task->closed_port.empty() && task->spec.has_probe) return task->closed_port;
+    if (age >= kPortReportTime && task->spec.has_probe)
+      return fmt::format("its public port is not open on all addresses of IPv4. {}", compose::kListenEverywhere);
     if (age < task->first_check)
       return fmt::format("its first health check is due {} after its start{}", elapsed_text(task->first_check),
                          task->first_check < kLongInterval ? "" : ". To shorten that, set healthcheck.start_period");

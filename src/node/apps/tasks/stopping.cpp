@@ -13,9 +13,10 @@ namespace terrace::node {
 
 namespace {
 
+constexpr Duration kUsualDrainTime = std::chrono::seconds(90);
 constexpr Duration kStopReportTime = std::chrono::minutes(1);  // a task that outlasts this, too, is stuck
 
-// terrace has given it that time. A program that ignores SIGTERM would delay each command for so long.
+// terrace has given it that time. A program that ignores SIGTERM would delay each deploy for so long.
 bool only_finishes_requests(const SwarmTask& task) {
   const auto is_of_proxies = [](const TaskAddress& each) { return each.network.ends_with(compose::kHttpsNetwork); };
   return std::ranges::any_of(task.addresses, is_of_proxies) &&
@@ -43,7 +44,7 @@ std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView
     const Service* service = services[task.service_id];
     const bool has_program = task.state == TaskState::kStarting || task.state == TaskState::kRunning;
     if (!has_program || app.empty() || task.spec.labels.contains(kRunLabel) || node == nullptr || !node->is_up() ||
-        only_finishes_requests(task) || !is_stopping(task, service, *node, now))
+        (service != nullptr && only_finishes_requests(task)) || !is_stopping(task, service, *node, now))
       continue;
     const std::string name = service != nullptr ? service->name : task.spec.alias.empty() ? task.id : task.spec.alias;
     found[app].push_back(
@@ -56,15 +57,23 @@ std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView
 std::map<std::string, Duration> finishing_services(const std::vector<Service>& services) {
   std::map<std::string, Duration> times;
   for (const Service& each : services) {
-    if (each.labels.contains(kFinishesLabel)) times[each.full_name] = std::min(each.task.stop_grace, kLongestDrain);
+    const Duration time = std::min(each.task.stop_grace, kLongestDrain);
+    if (each.labels.contains(kFinishesLabel)) {
+      times[each.full_name] = time;
+    } else if (time > kUsualDrainTime) {
+      times[kOtherServices] = std::max(times[kOtherServices], time);
+    }
   }
   return times;
 }
 
 Duration longest_finish(const std::vector<Service>& services) {
-  Duration longest{0};
-  for (const auto& [name, time] : finishing_services(services)) longest = std::max(longest, time);
-  return longest;
+  Duration first{0}, rest{0};
+  for (const auto& [name, time] : finishing_services(services)) {
+    Duration& longest = name == kOtherServices ? rest : first;
+    longest = std::max(longest, time);
+  }
+  return first + rest;
 }
 
 }  // namespace terrace::node

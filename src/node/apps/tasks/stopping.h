@@ -12,12 +12,15 @@ namespace terrace::node {
 
 // The swarm leader lists finishing_services() here, as a JSON object with seconds.
 inline constexpr const char* kFinishingKey = "terrace/finishing";
+inline constexpr const char* kOtherServices = "*";
 
 // Returns the tasks that a command waits for, by application. `now` is wall time.
 std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView& docker, Duration now);
 
-// Returns how long a node waits for each service with kFinishesLabel, by its full name.
+// Returns how long a node waits for each service with kFinishesLabel, by its full name. kOtherServices has the longest
+// time of the rest, if a usual drain is too short for it.
 std::map<std::string, Duration> finishing_services(const std::vector<Service>& services);
+// Returns how long a node may wait for the two groups.
 Duration longest_finish(const std::vector<Service>& services);
 
 }  // namespace terrace::node

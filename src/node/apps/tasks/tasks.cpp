@@ -266,7 +266,10 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   if (restart == RestartCondition::kNone && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
       counts.live + counts.done < view.desired && !service.labels.contains(kSupervisedLabel))
     return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
-  if (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired) {
+  const bool runs_on = service.keeps_tasks && service.is_replicated() && state != UpdateState::kUpdating &&
+                       age >= kUpdateAcceptTime && counts.broken == 0 && counts.steady == view.desired &&
+                       counts.live == view.desired;
+  if (runs_on || (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired)) {
     view.phase = counts.done > 0 && counts.done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
   } else if (view.is_global && tasks.slots().empty() && is_settled) {
     view.why = "no node meets its constraints";
