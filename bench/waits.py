@@ -47,7 +47,9 @@ class Way:
         folder = shlex.quote(str(self.folder(app)))
         line = f"{program} --project-directory {folder} {compose}" if self.is_compose else f"{program} {terrace}"
         place = ["-node=worker-1"] if self.is_compose else []
-        return str(ordinary_site.run(self.cluster, *place, "sh", "-c", line.format(app=app, folder=folder), expect=expect))
+        line = line.format(app=app, folder=folder)
+        words = ["sh", "-c", line] if ">" in line else shlex.split(line)  # the lab gives terrace a Docker for builds
+        return str(ordinary_site.run(self.cluster, *place, *words, expect=expect))
 
     def deploy(self, app: str, services: Services, expect: int | None = 0) -> str:
         if self.is_compose and app == "site":
@@ -88,9 +90,9 @@ def deploys(ways: list[Way]) -> None:
             way.deploy("site", with_worker(2, "/busybox sleep 15"))
         way.deploy("site", with_worker(3, ":"))
         with way.row("A version that crashes after 5 s, until the last one runs again"):
-            way.deploy("site", with_worker(4, "/busybox sleep 5; exit 3"), expect=None)
+            way.deploy("site", with_worker(4, "/busybox sleep 5; echo crash; exit 3"), expect=None)
             if way.is_compose:  # its operator notices the crash at once
-                polling.until("it crashes", lambda w=way: "Restarting" in w.run("site", "", "ps"), eager=True)
+                polling.until("it crashes", lambda w=way: "crash" in w.run("site", "", "logs web"), eager=True)
                 way.deploy("site", with_worker(3, ":"))
         way.deploy("site", with_volume(5))
         with way.row("A volume and a default health check, and a start of 3 s"):
@@ -120,7 +122,7 @@ def reboots(ways: list[Way]) -> None:
     for way in ways:
         way.deploy("site", {"web": site("web", 1)})
         boots = way.cluster.nodes("worker")["worker-1"]["boots"]
-        with way.row("A planned reboot of the only worker"):
+        with way.row("A planned reboot of the only worker"):  # the lab can't shut Compose's Docker down in order
             way.cluster.run(*(("kill", "worker-1") if way.is_compose else ("reboot", "worker")))
             polling.until("it boots", lambda w=way, n=boots: w.cluster.nodes("worker")["worker-1"]["boots"] > n, 300)
         way.remove("site")
@@ -137,7 +139,9 @@ def everyday_commands(ways: list[Way], apps: int) -> None:
         way.deploy("one", small_app("one", 2 + turn))
 
     def command(terrace: str, compose: str) -> Callable[[Way, int], object]:
-        return lambda way, turn: way.run("one", terrace.replace("N", str(2 + turn)), compose.replace("N", str(2 + turn)))
+        return lambda way, turn: way.run(
+            "one", terrace.replace("N", str(2 + turn)), compose.replace("N", str(2 + turn))
+        )
 
     def output(size: int) -> Callable[[Way, int], object]:
         script = f"sh -c 'dd if=/dev/urandom bs=1000000 count={size} 2>/dev/null' >/dev/null </dev/null"
@@ -166,7 +170,10 @@ def everyday_commands(ways: list[Way], apps: int) -> None:
 
 def compare(title: str, apps: int, times: list[float]) -> None:
     mine, theirs = times
-    print(f"{title}, of {apps} applications: terrace {mine:.2f} s, Compose {theirs:.2f} s, {mine / theirs:.1f}x", flush=True)
+    print(
+        f"{title}, of {apps} applications: terrace {mine:.2f} s, Compose {theirs:.2f} s, {mine / theirs:.1f}x",
+        flush=True,
+    )
 
 
 def commands(ways: list[Way]) -> None:
@@ -199,9 +206,7 @@ def main() -> None:
     for name in sys.argv[1:] or parts:
         with contextlib.ExitStack() as stack:
             images = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="lab-")))
-            image = swarm.save_image(
-                images / "shop.tar", "shop:1", ["sh", "sleep", "httpd", "dd"], public_shop.FILES
-            )
+            image = swarm.save_image(images / "shop.tar", "shop:1", ["sh", "sleep", "httpd", "dd"], public_shop.FILES)
             cluster, folder = stack.enter_context(ordinary_site.small_lab("-backups", f"-preload={image}"))
             parts[name]([Way(cluster, folder.parent, is_compose) for is_compose in (False, True)])
 

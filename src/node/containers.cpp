@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kPollInterval = std::chrono::seconds(5);
 constexpr Duration kTrialInterval = std::chrono::seconds(2);
 constexpr Duration kRebootRequestTimeout = std::chrono::seconds(30);  // cancels a request that is not repeated
+constexpr Duration kTaskEndsReachLeader = std::chrono::seconds(1);
 constexpr Duration kQuickDrainTime = std::chrono::seconds(15);
 constexpr Duration kDrainDelay = std::chrono::seconds(10);  // lets the leader notice that this node is leaving
 
@@ -154,7 +155,7 @@ void Containers::leave_for(Leaving why) {
                                                       : Leaving::kNo;
   agent_.leave_for(why == Leaving::kNo ? otherwise : why);
   // No other proxy could take its requests.
-  const bool stays = why == Leaving::kNo || (why == Leaving::kReboot && trial_.is_for_only_node());
+  const bool stays = why == Leaving::kNo || (why == Leaving::kReboot && trial_.is_for_only_node() && !is_drained_);
   if (proxy_) proxy_->set_leaving(!stays || disk_.phase() != DataDisk::Phase::kInUse);
 }
 
@@ -174,6 +175,7 @@ Task<void> Containers::watch_for_termination() {
     if (why == Leaving::kNo && (reboot_requested_ || trial_.keeps_tasks_away())) why = Leaving::kReboot;
     leave_for(why);
     if (why == Leaving::kNo) leaves_since_.reset();
+    if (why == Leaving::kNo) is_drained_ = false;
     if (why != Leaving::kNo && !leaves_since_) leaves_since_ = now;
     const bool may_be_empty = leaves_since_ && now - *leaves_since_ >= draining;
     bool empty = false;
@@ -275,12 +277,19 @@ Task<bool> Containers::drain_only_node() {
   if (leaving_ == Leaving::kNo) leave_for(Leaving::kReboot);
   agent_.hurry();
   const Duration deadline = parts_.effects.clock.monotonic() + kQuickDrainTime;
-  while (parts_.effects.clock.monotonic() < deadline) {
-    const bool empty = co_await is_empty(docker_);
-    if (empty) co_return true;
+  while (!is_drained_) {
+    if (parts_.effects.clock.monotonic() >= deadline) co_return false;
     co_await parts_.effects.loop.sleep(kChangePollInterval);
+    is_drained_ = co_await is_empty(docker_);
   }
-  co_return false;
+  leave_for(leaving_);
+  // The networks of a proxy that ends with its node would be slow to take its successor.
+  if (proxy_ && proxy_->is_running()) {
+    const Status<> removed = co_await proxy_->remove();
+    warnings_.check("removing the proxy", removed);
+  }
+  co_await parts_.effects.loop.sleep(kTaskEndsReachLeader);
+  co_return true;
 }
 
 bool Containers::can_spare_one() const {

@@ -121,7 +121,8 @@ class Containers final : public Reporter {
   Leaving leaving_ = Leaving::kNo;            // apart from a change of the disk
   std::optional<Duration> reboot_requested_;  // time of the latest request
   std::optional<Duration> leaves_since_;
-  bool is_empty_ = false;  // the node is leaving, and runs no more tasks
+  bool is_empty_ = false;    // the node is leaving, and runs no more tasks
+  bool is_drained_ = false;  // by drain_only_node()
   WarnOnce warnings_{log_};
 };
 

@@ -23,7 +23,9 @@ COPY www /www
 FROM plain AS checked
 HEALTHCHECK --interval=5m CMD ["/busybox", "wget", "-qO-", "http://127.0.0.1:8080/"]
 """
-SIZE = "#!/busybox sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n/busybox head -c $CONTENT_LENGTH | /busybox wc -c\n"
+SIZE = (
+    "#!/busybox sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n/busybox head -c $CONTENT_LENGTH | /busybox wc -c\n"
+)
 SERVE = "/busybox httpd -f -p 8080 -h /www & trap 'kill $$!; /busybox sleep 1' TERM; wait"
 CHECK = {"test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1:8080/"]}
 

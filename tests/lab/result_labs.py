@@ -123,7 +123,7 @@ class Unwell(ResultCase):
 
         web = public_shop.compose(3, 1)["services"]["web"]
         web["command"][2] = web["command"][2].replace("-p 8080", "-p 127.0.0.1:8080")
-        del web["healthcheck"]
+        web["healthcheck"] = {"disable": True}
         self.assertIn("127.0.0.1:8080", self.deploy_services("shop", {"web": web}))
         self.assertIn("app_closed_port", self.problems())
         self.assertEqual(json.loads(self.terrace("status", "-json", expect=None))["health"]["status"], "critical")

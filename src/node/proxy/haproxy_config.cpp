@@ -141,7 +141,8 @@ constexpr const char* kProxyAllowRule = "  http-request deny unless allowed { re
 
 // Any user's name will do. The program does not get the password, and so a held request no longer has it.
 constexpr const char* kProxyPassword = R"(  http-after-response set-header X-Robots-Tag "noindex, nofollow"
-  http-request auth realm {realm} unless {{ http_auth_pass,hmac(sha256,{salt}),hex,lower -m str {hash} }} || {{ so_name predecessor }}
+  acl has_password http_auth_pass,hmac(sha256,{salt}),hex,lower -m str {hash}
+  http-request auth realm {realm} unless has_password || {{ so_name predecessor }}
   http-request del-header authorization
 )";
 

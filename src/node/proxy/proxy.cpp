@@ -245,8 +245,7 @@ Task<Status<>> Proxy::start(ProxyConfig config) {
   if (view_.exists) {
     Words logs = {"logs", "--tail=20", kProxyContainer};
     const Result<std::string, DockerError> output = co_await parts_.docker.run(std::move(logs), kProxyCommandTimeout);
-    Words remove = {"rm", "--force", kProxyContainer};
-    const Status<> removed = co_await docker(std::move(remove));
+    const Status<> removed = co_await remove();
     if (!removed.ok()) co_return removed;
     // A start that fails at once must not be repeated without a pause, nor without a trace.
     if (view_.unchanged < kProxyRetryDelay && output.ok() && output->find("[ALERT]") != std::string::npos)
@@ -265,6 +264,11 @@ Task<Status<>> Proxy::start(ProxyConfig config) {
   const Status<> started = co_await docker(std::move(command));
   changed_ = parts_.loop.clock().monotonic();
   co_return started;
+}
+
+Task<Status<>> Proxy::remove() {
+  Words words = {"rm", "--force", kProxyContainer};
+  co_return co_await docker(std::move(words));
 }
 
 // SIGUSR1 lets the open requests finish.

@@ -41,6 +41,8 @@ class Proxy {
   Task<void> run();
   // Sets whether this node is about to terminate or reboot.
   void set_leaving(bool is_leaving) { view_.is_leaving = is_leaving; }
+  // Ends it at once, on a node that is leaving and has nothing left to serve.
+  Task<Status<>> remove();
   void set_held_back(bool is_held_back) { view_.is_held_back = is_held_back; }
 
   // Returns the names of the routes whose requests go to tasks, or nullopt until the routes were read.

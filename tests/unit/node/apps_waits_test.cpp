@@ -152,7 +152,8 @@ TEST(AppsStopOrder, WhatASiteOrAJobNeedsStopsLast) {
         "command: [run, --cache, 'db:6379']", "environment: {URL: 'redis://db'}"}) {
     for (const char* user : {kPublic, "stop_grace_period: 5m"}) {
       const ReadVersion version = version_with(fmt::format(
-          R"({{db: {{image: a, stop_grace_period: 1m}}, user: {{image: a, {}, {}}}, quick: {{image: a, depends_on: [worker]}},
+          R"({{db: {{image: a, stop_grace_period: 1m}}, user: {{image: a, {}, {}}},
+              quick: {{image: a, depends_on: [worker]}},
               worker: {{image: a, stop_grace_period: 20m, environment: {{ROLE: worker}}}}}})",
           need, user));
       std::set<std::string> first = services_that_finish(version.composition);
@@ -208,6 +209,7 @@ TEST(AppsStopping, OnlyARemovalWaitsForTheDefaultTimeOfAPublicTask) {
   DockerView docker = with_stopping_worker();
   docker.tasks[0].spec.stop_grace = seconds(70);
   EXPECT_EQ(stopping_tasks(docker, seconds(1)).size(), 1);
+  docker.services[0].update.order = UpdateOrder::kStartFirst;
   docker.tasks[0].addresses = {{"shop_https", "10.0.0.2"}};
   EXPECT_THAT(stopping_tasks(docker, seconds(1)), IsEmpty());
   docker.services.clear();

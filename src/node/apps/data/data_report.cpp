@@ -69,7 +69,9 @@ void explain_stopped(AppReport& app, const DataJob& job, DataJobReport& report) 
   std::string why;
   for (ServiceView& service : app.services) {
     if (service.phase == ServicePhase::kIdle) continue;
-    if (job.stopped.contains(service.name) || (job.awaited.contains(service.name) && service.running == 0)) {
+    const bool serves_on = job.step().kind == DataStep::kStop && service.running > 0;
+    if ((job.stopped.contains(service.name) && !serves_on) ||
+        (job.awaited.contains(service.name) && service.running == 0)) {
       service.warnings[warning_code::kStopped] =
           fmt::format("{} is stopped for a {}. {}.", service.name, to_string(job.request.kind), report.doing);
     } else if (report.is_starting) {

@@ -17,9 +17,10 @@ constexpr Duration kUsualDrainTime = std::chrono::seconds(90);
 constexpr Duration kStopReportTime = std::chrono::minutes(1);  // a task that outlasts this, too, is stuck
 
 // terrace has given it that time. A program that ignores SIGTERM would delay each deploy for so long.
-bool only_finishes_requests(const SwarmTask& task) {
+bool only_finishes_requests(const SwarmTask& task, const Service* service) {
   const auto is_of_proxies = [](const TaskAddress& each) { return each.network.ends_with(compose::kHttpsNetwork); };
-  return std::ranges::any_of(task.addresses, is_of_proxies) &&
+  return service != nullptr && service->update.order == UpdateOrder::kStartFirst &&
+         std::ranges::any_of(task.addresses, is_of_proxies) &&
          task.spec.stop_grace == parse_duration(compose::kTimeForOpenRequests).value_or(Duration{0});
 }
 
@@ -44,7 +45,7 @@ std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView
     const Service* service = services[task.service_id];
     const bool has_program = task.state == TaskState::kStarting || task.state == TaskState::kRunning;
     if (!has_program || app.empty() || task.spec.labels.contains(kRunLabel) || node == nullptr || !node->is_up() ||
-        (service != nullptr && only_finishes_requests(task)) || !is_stopping(task, service, *node, now))
+        only_finishes_requests(task, service) || !is_stopping(task, service, *node, now))
       continue;
     const std::string name = service != nullptr ? service->name : task.spec.alias.empty() ? task.id : task.spec.alias;
     found[app].push_back(
