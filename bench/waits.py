@@ -101,21 +101,24 @@ def deploys(ways: list[Way]) -> None:
 
 
 def jobs(ways: list[Way]) -> None:
+    def services(seconds: int) -> Services:
+        volume = {"volumes": ["data:/data"]}
+        return {"web": site("web", 1, "echo >>/data/starts") | volume, "worker": worker(1, seconds) | volume}
+
     terrace, compose = ways
-    volume = {"volumes": ["data:/data"]}
     for seconds in 0, JOB_SECONDS:
-        services = {"web": site("web", 1, "echo >>/data/starts") | volume, "worker": worker(1, seconds) | volume}
-        compose.deploy("site", services)
+        compose.deploy("site", services(seconds))
         with compose.row(f"A stop and a start, with a job of {seconds} s"):
             compose.run("site", "", "stop")
             compose.run("site", "", "start")
-        compose.run("site", "", "down --timeout 0")
-        terrace.deploy("site", services)
+        compose.run("site", "", "down --timeout 0")  # its volume stays, so a roll hands the disk over
+    for seconds in 0, JOB_SECONDS:
+        terrace.deploy("site", services(seconds))
         terrace.run("site", "apps backup {app}", "")
         with terrace.row(f"A restore, with a job of {seconds} s"):
             terrace.run("site", "apps restore -auto-approve -allow-data-loss {app}", "")
-    with terrace.row(f"A roll, with a job of {JOB_SECONDS} s"):
-        print(terrace.run("site", "roll -all -auto-approve worker", ""))
+        with terrace.row(f"A roll, with a job of {seconds} s"):
+            terrace.run("site", "roll -all -auto-approve worker", "")
 
 
 def reboots(ways: list[Way]) -> None:
