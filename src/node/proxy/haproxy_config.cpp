@@ -114,7 +114,7 @@ constexpr const char* kProxyServers =
 constexpr const char* kProxyHold = R"(  server {server} {socket} backup maxconn 8000 maxqueue 1{state}
   acl crowded be_conn gt 1000
   acl crowded fe_conn(public) gt 6000
-  http-request return status 503 hdr Retry-After 5 if crowded {{ connslots gt 0 }}
+  http-request deny deny_status 503 if crowded {{ connslots gt 0 }}
   .if version_atleast(3.1)
   http-request set-retries 30 if {{ srv_is_up({server}) }}
   .endif

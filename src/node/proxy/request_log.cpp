@@ -1,4 +1,5 @@
 #include "node/proxy/request_log.h"
+#include "node/proxy/haproxy_config.h"
 
 #include <algorithm>
 #include <map>
@@ -23,6 +24,7 @@ std::string reason_of(const std::string& state, int64_t status, bool has_task) {
       {"PR", "the request is not valid HTTP"}};
   if (state == "--" || (state == "LR" && status != 503)) return "";
   if (state == "LR") return "maintenance";
+  if (state == "PR" && status == 503) return "too many requests were waiting for a new task";
   if (state == "SC" && !has_task) return "the service has no healthy task";
   if (kReasons.contains(state)) return kReasons.at(state);
   if (state[0] == 'C') return "the client or the load balancer closed the connection";
@@ -44,7 +46,7 @@ std::optional<LogLine> request_line(const LogLine& logged, const std::string& ap
                       &request.method, &request.path) ||
       logged_app != app)
     return std::nullopt;
-  const bool has_task = server != "<NOSRV>";
+  const bool has_task = server != "<NOSRV>" && server != kHoldServer;
   const std::string own = has_task ? server.substr(0, server.rfind('.')) : "";
   // A request without a task may have been for any service.
   if (has_task && !service.empty() && own != service) return std::nullopt;

@@ -238,6 +238,24 @@ TEST(AppsStopping, ARolloutNeitherEndsNorTimesOutMeanwhile) {
   EXPECT_EQ(next_step(view).next.phase, AppPhase::kRunning);
 }
 
+TEST(AppsRollout, AnUpdateThatKeepsAllTasksNeedsNoWatch) {
+  const auto phase_of = [](bool keeps_tasks, uint64_t replicas) {
+    DockerView docker = with_stopping_worker();
+    docker.services = {{.id = "s",
+                        .app = "shop",
+                        .labels = {{kDeployLabel, "d"}},
+                        .replicas = replicas,
+                        .keeps_tasks = keeps_tasks,
+                        .updated = minutes(1)}};
+    if (replicas > 0) docker.tasks[0].desired = TaskState::kRunning;
+    return applications_in(docker, minutes(1) + seconds(2))["shop"].at(0).phase;
+  };
+  EXPECT_EQ(phase_of(true, 1), ServicePhase::kRunning);
+  EXPECT_EQ(phase_of(false, 1), ServicePhase::kStarting);
+  EXPECT_EQ(phase_of(true, 2), ServicePhase::kStarting);
+  EXPECT_EQ(phase_of(true, 0), ServicePhase::kStarting) << "the proxies still send it requests";
+}
+
 TEST(AppsHolds, AreForTasksThatStopFirstInARollout) {
   std::vector<Service> services = {
       {.app = "shop", .labels = {{kDeployLabel, "d"}, {compose::kHttpsLabel, "a.example.com:80"}}, .replicas = 1}};

@@ -81,6 +81,8 @@ TEST(RequestLog, NamesTheReasonAndKeepsOtherApplicationsOut) {
             "web@10.0.0.5|200 12 ms GET a.com/api/b");
   EXPECT_THAT(line(R"(shop host.a.com web.3 10.0.0.5 504 75001 sH GET "/")"), HasSubstr("in time"));
   EXPECT_THAT(line(R"(shop host.a.com <NOSRV> - 503 0 SC GET "/")", "web"), HasSubstr("no healthy task"));
+  EXPECT_THAT(line(R"(shop host.a.com held 127.0.0.1 503 0 SC GET "/")", "web"), HasSubstr("no healthy task"));
+  EXPECT_THAT(line(R"(shop host.a.com <NOSRV> - 503 0 PR GET "/")"), HasSubstr("too many requests"));
   EXPECT_THAT(line(R"(shop host.a.com web.3 10.0.0.5 -1 9 CH GET "/cut)"),
               HasSubstr("--- 9 ms GET a.com/cut (the client"));
   EXPECT_EQ(line(R"(shop host.a.com web.3 10.0.0.5 200 12 -- GET "/")", "api"), "|");

@@ -237,6 +237,12 @@ TaskCounts count_tasks(const Service& service, const Tasks& tasks, Duration runn
   return counts;
 }
 
+// Returns whether no task is missing, young or about to stop.
+bool has_only_steady_tasks(const Service& service, const Tasks& tasks, const TaskCounts& counts) {
+  const auto left = std::ranges::count_if(tasks.all(), &SwarmTask::may_still_run);
+  return service.replicas > 0 && counts.steady == service.replicas && std::cmp_equal(left, service.replicas);
+}
+
 void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Duration now) {
   const UpdateState state = is_interrupted(service, tasks.all()) ? UpdateState::kUpdating : service.update.state;
   const RestartCondition restart = service.task.restart;
@@ -266,9 +272,8 @@ void set_phase(ServiceView& view, const Service& service, const Tasks& tasks, Du
   if (restart == RestartCondition::kNone && !is_job && !view.is_global && is_settled && age >= kSchedulingGracePeriod &&
       counts.live + counts.done < view.desired && !service.labels.contains(kSupervisedLabel))
     return fail("its task ended with its node, and restart: \"no\" starts no other. Deploy the application again");
-  const bool runs_on = service.keeps_tasks && service.is_replicated() && state != UpdateState::kUpdating &&
-                       age >= kUpdateAcceptTime && counts.broken == 0 && counts.steady == view.desired &&
-                       counts.live == view.desired;
+  const bool runs_on = service.keeps_tasks && state != UpdateState::kUpdating && age >= kUpdateAcceptTime &&
+                       counts.broken == 0 && has_only_steady_tasks(service, tasks, counts);
   if (runs_on || (is_settled && (is_job ? 0 : counts.steady) + counts.done >= view.desired)) {
     view.phase = counts.done > 0 && counts.done >= view.desired ? ServicePhase::kDone : ServicePhase::kRunning;
   } else if (view.is_global && tasks.slots().empty() && is_settled) {
