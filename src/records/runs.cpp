@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::array kRunKinds = {"migration", "schedule", "manual", "data"};
 constexpr std::array kRunStates = {"pending", "running", "succeeded", "failed", "lost", "skipped"};
+constexpr std::array kPreparations = {"unknown", "stuck", "rejected", "done"};
 
 }  // namespace
 
@@ -61,6 +62,9 @@ void describe(Fields& fields, BookedRun& booked) {
   fields.always("attempts", run.attempts);
   fields.optional("undone", run.is_undone);
   fields.optional("retries", run.retries);
+  if (fields.is_reading() || run.preparation != Preparation::kUnknown)
+    fields.always("preparation", AsWord<Preparation>{run.preparation, kPreparations, Preparation::kUnknown});
+  fields.optional("image", run.image);
   if (run.is_active()) fields.always("command", run.command);
   if (run.is_active()) fields.optional("entrypoint", run.entrypoint);
 }

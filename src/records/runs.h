@@ -15,6 +15,14 @@ namespace terrace::inline records {
 enum class RunKind : uint8_t { kMigration, kSchedule, kManual, kData };  // kData is a step of a DataJob
 enum class RunState : uint8_t { kPending, kRunning, kSucceeded, kFailed, kLost, kSkipped };
 
+// How a node's attempt to get a task's image, and to create its container, has ended.
+enum class Preparation : uint8_t {
+  kUnknown,   // it goes on, or the task was stopped
+  kStuck,     // it has failed, but the task starts as soon as the node has the image
+  kRejected,  // it has failed, and the task has never had a container
+  kDone,
+};
+
 struct Run {
   std::string app;
   std::string id;
@@ -38,6 +46,8 @@ struct Run {
   int64_t sent = 0;                          // the time of its request, in milliseconds
   std::vector<std::string> entrypoint = {};  // empty for the service's own
   std::string cancelled_by = {};
+  Preparation preparation = Preparation::kUnknown;  // of a job's run that has failed
+  std::string image = {};                           // of the same
   bool operator==(const Run&) const = default;
 
   // Returns whether it is a failed migration that gets another run.

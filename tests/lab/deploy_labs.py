@@ -38,7 +38,10 @@ FAILURES: dict[str, tuple[dict[str, Any], str]] = {
         {"command": ["sh", "-c", "a=x; while :; do a=$$a$$a; done"], "mem_limit": "16m"},
         "out of memory: its limit is 16 MiB",
     ),
-    "lacks its image": ({"image": "127.0.0.1:1/none:1"}, "No such image: .*none:1.*connection refused"),
+    "lacks its image": (  # since Docker 29.7, a task has the error of its pull
+        {"image": "127.0.0.1:1/none:1"},
+        "(No such image: .*none:1|connection refused).*Asking its registry failed.*connection refused",
+    ),
     "lacks its program": ({"command": ["nothing"]}, "executable file not found"),
 }
 

@@ -34,6 +34,7 @@ const Run* find_run(const AppsReport& report, const std::string& app, const std:
 
 Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
   WaitNotes notes;
+  std::string obstacle;
   const std::string continues =
       fmt::format("The run {} continues in the cluster. To see its result, run \"terrace apps status {}\". {}", run.id,
                   run.app, cancel_advice(run.app, run.id));
@@ -43,6 +44,8 @@ Result<Run> await_run(Apps& apps, Run run, OutputDelivery* output) {
     const AppReport* app = find_app(report, run.app);
     if (app == nullptr) return refuse(run.app + " was removed", "Removing an application stops its runs.");
     if (const Run* reported = find_run(report, run.app, run.id)) run = *reported;
+    if (run.is_active() && !run.why.empty() && std::exchange(obstacle, run.why) != run.why)
+      apps.reporter.note(obstacle_text(run.why));
     if (const PendingRequest* own = find_request(report, run.app, run.id)) {
       for (const std::string& line : notes.news(report, *own)) apps.reporter.note(line);
     }

@@ -4,9 +4,8 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "base/try.h"
+#include "node/proxy/proxy_image.h"
 #include "node/runtime/background_task.h"
-#include "node/runtime/image_sources.h"
 
 namespace terrace::node {
 
@@ -112,22 +111,14 @@ Task<Status<>> Proxy::check_routes(Routes routes) {
   if (!written.ok()) co_return written;
   Words command = haproxy_command({"--rm", "--network=none"}, kCheckedFile);
   command.emplace_back("-c");
-  const Status<> checked = co_await docker(command);
-  if (checked.ok() || second_source(parts_.image).empty()) co_return checked;
-  const Status<> pulled = co_await pull_from_second_source();
-  if (!pulled.ok()) co_return checked;
-  co_return co_await docker(std::move(command));
+  co_return co_await run_haproxy(std::move(command));
 }
 
-Task<Status<>> Proxy::pull_from_second_source() {
-  Words command = {"image", "inspect", "--", parts_.image};
-  const Status<> present = co_await docker(command);
-  if (present.ok()) co_return Failure{"the node has the image"};
-  const std::string original = second_source(parts_.image);
-  command = {"pull", "--quiet", "--", original};
-  CO_TRY(co_await docker(command));
-  command = {"tag", "--", original, parts_.image};
-  co_return co_await docker(command);
+Task<Status<>> Proxy::run_haproxy(Words command) {
+  const Result<std::string, DockerError> ran =
+      co_await run_from_either_source(parts_.docker, parts_.image, std::move(command), kProxyCommandTimeout);
+  if (!ran.ok()) co_return Failure{first_alert(ran.error())};
+  co_return Status<>();
 }
 
 Task<Status<>> Proxy::observe() {
@@ -261,7 +252,7 @@ Task<Status<>> Proxy::start(ProxyConfig config) {
                                    fmt::format("--publish={0}-{1}:{0}-{1}", kProxyPort, kProxyHealthPort)},
                                   kLoadedFile);
   command.insert(command.end(), {"-W", "-db"});
-  const Status<> started = co_await docker(std::move(command));
+  const Status<> started = co_await run_haproxy(std::move(command));
   changed_ = parts_.loop.clock().monotonic();
   co_return started;
 }

@@ -64,7 +64,7 @@ class Proxy {
   Task<Result<bool>> pass();
   Task<Status<>> read_routes();
   Task<Status<>> check_routes(Routes routes);
-  Task<Status<>> pull_from_second_source();
+  Task<Status<>> run_haproxy(std::vector<std::string> command);
   Task<Status<>> observe();
   Task<void> inspect_failed_connections();
   Task<HttpResult> ask(const std::string& path);

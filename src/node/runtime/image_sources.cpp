@@ -34,10 +34,4 @@ std::string second_source(const std::string& image) {
   return {};
 }
 
-bool is_missing_image(const std::string& error, const std::string& image) {
-  static const RE2 kMissing(R"(No such image: (\S*\w))");
-  std::string missing;
-  return RE2::PartialMatch(error, kMissing, &missing) && without_docker_hub(missing) == without_docker_hub(image);
-}
-
 }  // namespace terrace::node

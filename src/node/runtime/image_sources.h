@@ -8,7 +8,4 @@ namespace terrace::node {
 // Returns the name of the same image in its other registry, or an empty string if none is known.
 std::string second_source(const std::string& image);
 
-// Returns whether Docker's error says that a node lacks `image`. Docker has no code for that in a task's status.
-bool is_missing_image(const std::string& error, const std::string& image);
-
 }  // namespace terrace::node

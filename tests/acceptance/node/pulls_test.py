@@ -21,9 +21,10 @@ class Pulls(apps_test.AppsCase):
         self.ends: list[dict[str, Any]] = []  # the status of each, once it has its image
 
         def start_pull(spec: dict[str, Any]) -> Any:
+            has_fault = bool(self.engine.pull_faults)
             answer = apps_engine.Engine.start_pull(self.engine, spec)
             self.pulls.append(spec)
-            if spec["TaskTemplate"]["ContainerSpec"]["Image"].startswith("slow"):
+            if spec["TaskTemplate"]["ContainerSpec"]["Image"].startswith("slow") and not has_fault:
                 self.ends.append(self.engine.tasks[-1]["Status"])
                 self.engine.tasks[-1].update(DesiredState="running", Status={"State": "preparing"})
                 self.slow.append(self.engine.tasks[-1])
@@ -98,6 +99,29 @@ class Pulls(apps_test.AppsCase):
         until("it runs", lambda: self.state("blog")["state"] == "running", 60)
         self.assertEqual(self.engine.stacks["blog"]["services"]["web"]["image"], "slow:2")
         self.until_no_pull_is_left()
+
+    def test_a_pull_that_docker_never_repeats_is_shown_and_repeated(self) -> None:
+        self.deploy("mail", web={"image": "a:1", "deploy": {"replicas": 2}})
+        self.engine.pull_faults = [apps_engine.PULL_TIMED_OUT]
+        self.deploy("mail", "-detach", web={"image": "slow:2", "deploy": {"replicas": 2}})
+        until("it is pulled again", lambda: self.slow, 30)
+        until("the error is shown", lambda: "i/o timeout" in self.state("mail").get("waiting", ""), 30)
+        self.slow[0].update(DesiredState="shutdown", Status=self.ends[0])
+        until("it runs", lambda: self.state("mail")["state"] == "running", 60)
+        self.until_no_pull_is_left()
+
+    def test_a_stuck_task_gets_its_image_and_its_service_stays(self) -> None:
+        self.deploy("chat", web={"image": "a:1", "deploy": {"replicas": 2}})
+        self.pulls.clear()
+        with self.engine.lock:
+            before, task = self.running(), self.engine.tasks_of("chat_web")[0]
+            version = self.engine.services[task["ServiceID"]]["Version"]
+            self.engine.pull_faults = [apps_engine.PULL_REFUSED]
+            task["Status"] = apps_engine.PULL_TIMED_OUT
+        until("it runs", lambda: self.running() == before, 30)
+        self.until_no_pull_is_left()
+        self.assertEqual(self.pulled(), ["a:1", "a:1"])
+        self.assertEqual(self.engine.services[task["ServiceID"]]["Version"], version)
 
     def test_neither_a_rollback_nor_a_removal_waits(self) -> None:
         self.begin_slow_pull("wiki")

@@ -245,7 +245,8 @@ TEST(AppsStarts, ANewTaskIsWatchedUntilItShowsThatItHasStarted) {
   task.open_ports.insert(8000);
   EXPECT_EQ(watched_until(service, slots_of({&task}, false)), seconds(100));
   SwarmTask crashed = ended(TaskState::kFailed);
-  crashed.error = "task: non-zero exit (1)";
+  crashed.error = "out of memory";  // its node's report has replaced Docker's words
+  crashed.exit_code = 137;
   crashed.created = seconds(60);
   crashed.status_time = seconds(90);
   EXPECT_GT(watched_until(service, slots_of({&task, &crashed}, false)), seconds(130));

@@ -222,7 +222,8 @@ struct Outage {
     run.instance = job().step().place.name;
     if (fault == Fault::kNoNode || (fault == Fault::kNoStart && seconds < 600)) return run;
     run.state = RunState::kFailed;
-    run.why = fault == Fault::kNoImage ? "No such image: any" : "it broke";
+    run.why = "it broke";
+    if (fault == Fault::kNoImage) run.preparation = Preparation::kRejected;
     if (fault == Fault::kError || fault == Fault::kKilled) run.exit_code = fault == Fault::kError ? 1 : 137;
     return run;
   }
@@ -885,20 +886,21 @@ TEST(DataJobs, ANodeStaysWithTheRegistryThatHasNotFailedLast) {
     ASSERT_THAT(second, testing::StartsWith("docker.io/"));
     EXPECT_EQ(second_source(second), first);
     std::vector<records::Run> runs;
-    const auto after = [&](const char* instance, const std::string& why) {
-      runs.push_back({.app = "shop", .id = "1", .service = "backup", .instance = instance, .why = why});
+    const auto after = [&](const char* instance, Preparation preparation, const std::string& image) {
+      runs.push_back({.app = "shop", .id = "1", .service = "backup", .instance = instance});
+      runs.back().preparation = preparation;
+      runs.back().image = image;
       return image_for_node(first, "i-a", runs);
     };
-    EXPECT_EQ(after("i-b", "No such image: " + first), first);
-    EXPECT_EQ(after("i-a", "No such image: " + first + "-other"), first);
-    EXPECT_EQ(after("i-a", "No such image: " + first), second);
-    EXPECT_EQ(after("i-a", "exit code 1"), second);
-    EXPECT_EQ(after("i-a", "No such image: " +
-                               second.substr(second.rfind(first == kDefaultResticImage ? "restic/" : "postgres"))),
-              first);
+    EXPECT_EQ(after("i-b", Preparation::kRejected, first), first);
+    EXPECT_EQ(after("i-a", Preparation::kRejected, first + "-other"), first);
+    EXPECT_EQ(after("i-a", Preparation::kRejected, first), second);
+    EXPECT_EQ(after("i-a", Preparation::kDone, second), second);
+    EXPECT_EQ(after("i-a", Preparation::kStuck, second), first);
   }
-  const records::Run failed{
-      .app = "shop", .id = "1", .service = "backup", .instance = "i-a", .why = "No such image: own/restic:1"};
+  records::Run failed{.app = "shop", .id = "1", .service = "backup", .instance = "i-a"};
+  failed.preparation = Preparation::kRejected;
+  failed.image = "own/restic:1";
   EXPECT_EQ(image_for_node("own/restic:1", "i-a", {failed}), "own/restic:1");
 }
 

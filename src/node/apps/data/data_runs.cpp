@@ -18,6 +18,7 @@
 #include "node/apps/data/data_plans.h"
 #include "node/apps/data/step_rules.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/tasks/preparation.h"
 #include "node/apps/volumes/holds.h"
 #include "node/runtime/image_sources.h"
 #include "records/node_condition.h"
@@ -250,7 +251,7 @@ std::string image_for_node(const std::string& image, const std::string& instance
   const std::string second = second_source(image);
   bool takes_second = false;
   for (const Run& run : runs) {
-    if (run.instance == instance && is_missing_image(run.why, takes_second ? second : image))
+    if (run.instance == instance && is_failed_pull(run.preparation) && run.image == (takes_second ? second : image))
       takes_second = !takes_second;
   }
   return takes_second && !second.empty() ? second : image;
@@ -283,7 +284,7 @@ Result<Json> data_run_spec(const DataView& view, const DataBook& book, const Dat
 }
 
 bool has_pulled(const Run& run) {
-  return run.why.find(kNoProgram) != std::string::npos;
+  return run.preparation == Preparation::kDone;
 }
 
 Result<StepResult> read_run_output(const DataStep& step, const Run& run, const std::vector<LogLine>& lines) {

@@ -28,8 +28,7 @@ Result<bool> has_result(const DataView& view, const DataJob& job, const Run* run
   }
   if (job.step().kind == DataStep::kPull && has_pulled(*run)) return true;
   // Any other load without an exit code may have committed, and so is repeated until it ends.
-  if (job.step().kind == DataStep::kLoad && job.attempt == 0 && !run->exit_code &&
-      run->why.starts_with("No such image: "))
+  if (job.step().kind == DataStep::kLoad && job.attempt == 0 && run->preparation == Preparation::kRejected)
     return Failure{run->why};
   // Docker reports these after its own restart, and after a reboot.
   const bool is_killed = run->exit_code == 137 || run->exit_code == 255;

@@ -8,11 +8,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/try.h"
 #include "compose/files.h"
 #include "docker/labels.h"
 #include "docker/placement.h"
 #include "node/apps/deploy/cleanup.h"
 #include "node/apps/runs/run_services.h"
+#include "node/apps/tasks/preparation.h"
 #include "node/apps/tasks/task_causes.h"
 
 namespace terrace::node {
@@ -23,6 +25,7 @@ using Json = nlohmann::json;
 
 constexpr const char* kPullLabel = "terrace.pull";                  // its rollout
 constexpr const char* kPullForLabel = "terrace.pull-for";           // a service that needs the image
+constexpr const char* kPullErrorLabel = "terrace.pull-error";       // of the pull that it replaces
 constexpr const char* kStackImageLabel = "com.docker.stack.image";  // as in the file; the spec has Docker's spelling
 // A small image needs no second pass. Other applications wait for this long.
 constexpr Duration kQuickPullTime = std::chrono::seconds(3);
@@ -64,33 +67,28 @@ Labels pull_labels(const std::string& app, const AppRecord& record, const AppVer
   return labels;
 }
 
-// The name has no underscore, so it is no application's.
-Json pull_spec(const Labels& labels, const std::string& image, const SwarmNode& node) {
-  return {{"Name", "terrace-pull-" + short_hash(fmt::format("{} {} {}", labels.at(kPullLabel), image, node.id))},
-          {"Labels", labels},
-          {"TaskTemplate",
-           {{"ContainerSpec", pull_container(image)},
-            {"RestartPolicy", {{"Condition", "none"}}},
-            {"Placement", {{"Constraints", Json::array({"node.id == " + node.id})}}}}},
-          {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
-          {"EndpointSpec", {{"Mode", "dnsrr"}}}};
-}
-
-void add_pull(const Service& pull, const SwarmNode& node, const DockerView& docker, PullProgress& progress) {
+void add_pull(const Service& pull, const SwarmNode& node, const DockerView& docker, Duration now,
+              PullProgress& progress) {
   const std::string service = label_text(pull.labels, kPullForLabel);
+  std::string error = label_text(pull.labels, kPullErrorLabel);
   const auto task = std::ranges::find(docker.tasks, pull.id, &SwarmTask::service_id);
   if (task != docker.tasks.end()) {
-    // Docker creates a container only from an image that the node has.
-    if (task->state == TaskState::kFailed && task->error.starts_with(kStartError)) return;
-    if (task->state == TaskState::kRejected) {
-      progress.failure =
-          fmt::format("{}: the node {} can't get its image: {}", service, node.display_name(), task->error);
-      return;
+    switch (preparation_of(*task)) {
+      case Preparation::kDone:
+        return;
+      case Preparation::kRejected:
+        progress.failure =
+            fmt::format("{}: the node {} can't get its image: {}", service, node.display_name(), task->error);
+        return;
+      case Preparation::kStuck:
+        error = task->error;
+        if (now - pull.created >= kPullRetryInterval) progress.stuck[pull.id] = error;
+        break;
+      case Preparation::kUnknown:
+        if (!task->should_run() || !task->may_still_run()) progress.lost.push_back(pull.id);
     }
-    if (!task->should_run() || !task->may_still_run()) progress.lost.push_back(pull.id);
   }
-  if (progress.waiting.empty())
-    progress.waiting = fmt::format("the node {} is pulling the image of {}", node.display_name(), service);
+  if (progress.waiting.empty() || !error.empty()) progress.waiting = pull_text(node, service, error);
 }
 
 Task<Result<DockerView>> read_pulls(DockerEngine& engine, std::string rollout, std::vector<SwarmNode> nodes) {
@@ -110,7 +108,43 @@ DeploymentError before_any_change(std::string why) {
   return {.why = std::move(why), .is_unplaced = true};
 }
 
+Task<Status<DeploymentError>> create_pull(DockerEngine& engine, Json spec, Logins logins) {
+  constexpr int kBadRequest = 400;
+  const Service pull = parse_service_spec(spec);
+  const std::string path = "/services/create", auth = registry_auth(logins, pull.task.image);
+  const DockerEngine::Response created = co_await engine.post(path, std::move(spec), auth);
+  if (created.ok()) co_return Status<DeploymentError>();
+  std::string why = fmt::format("{}: {}", label_text(pull.labels, kPullForLabel), created.error().message);
+  co_return Failure{created.error().status == kBadRequest ? before_any_change(why) : retryable(why)};
+}
+
+// The new pull keeps the error, so that it is shown until the node has the image.
+Task<Status<DeploymentError>> repeat_pull(DockerEngine& engine, Service pull, std::string error, Logins logins) {
+  std::vector<std::string> ids = {pull.id};
+  const Status<> removed = co_await remove_services(engine, std::move(ids));
+  if (!removed.ok()) co_return Failure{retryable(removed.error().message)};
+  pull.spec["Labels"][kPullErrorLabel] = std::move(error);
+  co_return co_await create_pull(engine, std::move(pull.spec), std::move(logins));
+}
+
 }  // namespace
+
+// The name has no underscore, so it is no application's.
+Json pull_spec(const std::string& owner, const Labels& labels, const std::string& image, const SwarmNode& node) {
+  return {{"Name", "terrace-pull-" + short_hash(fmt::format("{} {} {}", owner, image, node.id))},
+          {"Labels", labels},
+          {"TaskTemplate",
+           {{"ContainerSpec", pull_container(image)},
+            {"RestartPolicy", {{"Condition", "none"}}},
+            {"Placement", {{"Constraints", Json::array({"node.id == " + node.id})}}}}},
+          {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
+          {"EndpointSpec", {{"Mode", "dnsrr"}}}};
+}
+
+std::string pull_text(const SwarmNode& node, const std::string& service, const std::string& error) {
+  return fmt::format("the node {} is pulling the image of {}{}", node.display_name(), service,
+                     error.empty() ? "" : " again, after this error: " + error);
+}
 
 bool may_pull_first(const DesiredApp& desired, const AppRecord& record, const AppVersion& version) {
   // A request stored before 0.4.0 may not say what it asks for.
@@ -134,7 +168,7 @@ std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, 
     for (const SwarmNode& node : docker.nodes) {
       if (ids.contains(node.id) && node.is_schedulable() && satisfies(node, next.constraints) &&
           planned.emplace(next.image, node.id).second)
-        specs.push_back(pull_spec(labels, next.image, node));
+        specs.push_back(pull_spec(rollout_name(app, record), labels, next.image, node));
     }
   }
   return specs;
@@ -152,17 +186,17 @@ std::optional<Json> inspecting_pull(const std::string& app, const AppRecord& rec
   };
   const auto best = std::ranges::max_element(docker.nodes, {}, rank);
   if (best == docker.nodes.end() || !best->is_schedulable()) return std::nullopt;
-  return pull_spec(pull_labels(app, record, version, name), service.image, *best);
+  return pull_spec(rollout_name(app, record), pull_labels(app, record, version, name), service.image, *best);
 }
 
-PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker) {
+PullProgress pull_progress(const std::string& app, const AppRecord& record, const DockerView& docker, Duration now) {
   PullProgress progress;
   if (!is_before_first_part(record)) return progress;
   const std::string rollout = rollout_name(app, record);
   for (const Service& pull : docker.services) {
     if (!is_pull(pull) || pull.labels.at(kPullLabel) != rollout) continue;
     for (const SwarmNode& node : docker.nodes) {
-      if (node.is_schedulable() && allows(pull, node)) add_pull(pull, node, docker, progress);
+      if (node.is_schedulable() && allows(pull, node)) add_pull(pull, node, docker, now, progress);
     }
   }
   return progress;
@@ -171,25 +205,22 @@ PullProgress pull_progress(const std::string& app, const AppRecord& record, cons
 Task<Result<DockerView, DeploymentError>> pull_images(Loop& loop, DockerEngine& engine, std::string app,
                                                       AppRecord record, std::vector<Json> specs, Logins logins,
                                                       std::vector<SwarmNode> nodes) {
-  constexpr int kBadRequest = 400;
   const std::string rollout = rollout_name(app, record);
   Result<DockerView> docker = co_await read_pulls(engine, rollout, nodes);
   if (!docker.ok()) co_return Failure{retryable(docker.error().message)};
+  PullProgress progress = pull_progress(app, record, *docker, loop.clock().wall());
+  for (const Service& pull : docker->services) {
+    if (progress.stuck.contains(pull.id)) CO_TRY(co_await repeat_pull(engine, pull, progress.stuck[pull.id], logins));
+  }
   for (const Json& spec : specs) {
-    const Service pull = parse_service_spec(spec);
-    if (std::ranges::count(docker->services, pull.full_name, &Service::full_name) > 0) continue;
-    const std::string path = "/services/create", auth = registry_auth(logins, pull.task.image);
-    const DockerEngine::Response created = co_await engine.post(path, spec, auth);
-    if (created.ok()) continue;
-    std::string why = fmt::format("{}: {}", label_text(pull.labels, kPullForLabel), created.error().message);
-    co_return Failure{created.error().status == kBadRequest ? before_any_change(why) : retryable(why)};
+    if (std::ranges::count(docker->services, parse_service_spec(spec).full_name, &Service::full_name) == 0)
+      CO_TRY(co_await create_pull(engine, spec, logins));
   }
   const Duration deadline = loop.clock().monotonic() + kQuickPullTime;
-  PullProgress progress;
   while (true) {
     docker = co_await read_pulls(engine, rollout, nodes);
     if (!docker.ok()) co_return Failure{retryable(docker.error().message)};
-    progress = pull_progress(app, record, *docker);
+    progress = pull_progress(app, record, *docker, loop.clock().wall());
     if (!progress.needs_only_time() || loop.clock().monotonic() >= deadline) break;
     co_await loop.sleep(kPullPollInterval);
   }

@@ -7,6 +7,7 @@
 #include "docker/fields.h"
 #include "docker/labels.h"
 #include "node/apps/runs/unfinished_runs.h"
+#include "node/apps/tasks/preparation.h"
 #include "node/apps/tasks/task_causes.h"
 #include "node/apps/tasks/tickets.h"
 #include "node/apps/tasks/volumes.h"
@@ -35,6 +36,7 @@ void drop_own_names(const Service& service, Json& task) {
 
 void read_run_task(const SwarmTask& task, RunTask& run) {
   const TaskState state = task.state;
+  run.preparation = preparation_of(task);
   run.error = task.error;
   if (run.error.starts_with("task: non-zero exit")) run.error.clear();  // says no more than the exit code
   if (state == TaskState::kComplete || state == TaskState::kFailed || state == TaskState::kRejected) {
@@ -88,7 +90,7 @@ Json run_spec(const Run& run, const Service& service) {
 // Docker mounts /proc over whatever the image has there.
 Json pull_container(const std::string& image) {
   return {{"Image", image},
-          {"Command", Json::array({std::string("/proc") + kNoProgram})},
+          {"Command", Json::array({"/proc/terrace-pulls-this-image"})},
           {"Init", false},
           {"CapabilityDrop", Json::array({"ALL"})}};
 }
@@ -99,6 +101,7 @@ std::map<std::string, RunTask> run_tasks(const DockerView& docker) {
   for (const Service& service : docker.services) {
     if (!service.labels.contains(kRunLabel)) continue;
     RunTask& run = runs[service.full_name];
+    run.image = service.task.image;
     run.is_stopped = service.replicas == 0;
     if (run.is_stopped) run.state = RunTask::State::kLost;
     by_id[service.id] = &run;

@@ -12,8 +12,6 @@ namespace terrace::node {
 // Returns the spec of a run: that of its service, with one task, and without ports, aliases, health check and restarts.
 nlohmann::json run_spec(const Run& run, const Service& service);
 
-// Ends the name of a program that no image has.
-inline constexpr const char* kNoProgram = "/terrace-pulls-this-image";
 // Returns a container that makes its node pull the image, and then fails to start.
 nlohmann::json pull_container(const std::string& image);
 

@@ -70,6 +70,13 @@ class RunPlanner {
     if (!why.empty()) run.why = std::move(why);
   }
 
+  void fail(Run& run, const RunTask& task) const {
+    end(run, RunState::kFailed, failure_of(task));
+    if (run.kind != RunKind::kData) return;
+    run.preparation = task.preparation;
+    run.image = task.image;
+  }
+
   // Returns whether it has ended the run. That of a job on data is cancelled with its job.
   bool end_if_cancelled(Run& run) const {
     if (run.kind == RunKind::kData || !view_.cancelled.contains(run.name())) return false;
@@ -95,7 +102,9 @@ class RunPlanner {
       if (!task.instance.empty()) run.instance = task.instance;
       run.exit_code = task.exit_code;
       if (task.state == RunTask::State::kEnded && task.exit_code == 0) return end(run, RunState::kSucceeded, "");
-      if (task.state == RunTask::State::kEnded) return end(run, RunState::kFailed, failure_of(task));
+      // A job repeats its step, and may take another registry. Any other run waits for node/apps/deploy/stuck_pulls.h.
+      const bool is_stuck = task.preparation == Preparation::kStuck;
+      if (task.state == RunTask::State::kEnded || (is_stuck && run.kind == RunKind::kData)) return fail(run, task);
       if (task.state == RunTask::State::kLost) return end(run, RunState::kLost, "its node has stopped or left");
       if (task.state == RunTask::State::kRunning) run.state = RunState::kRunning;
     }

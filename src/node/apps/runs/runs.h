@@ -25,6 +25,8 @@ struct RunTask {
   std::optional<int> exit_code = {};  // nullopt if no container ran
   std::string error = {};
   bool is_live = false;  // see live_runs()
+  Preparation preparation = Preparation::kUnknown;
+  std::string image = {};
 };
 
 struct RunApp {

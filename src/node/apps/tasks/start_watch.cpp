@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "compose/syntax.h"
 #include "docker/labels.h"
+#include "node/apps/tasks/endings.h"
 
 namespace terrace::node {
 
@@ -36,8 +37,8 @@ Duration time_after_crash(const Slot& slot) {
   const size_t next = slot.newer.size() + 1;
   if (next >= slot.all.size()) return Duration{0};
   const SwarmTask& before = *slot.all[next];
-  const bool has_crashed = before.state == TaskState::kFailed && before.error.starts_with("task: non-zero exit") &&
-                           before.spec.image == slot.task->spec.image &&
+  const bool has_crashed = before.state == TaskState::kFailed && before.exit_code != 0 && !has_not_run(before) &&
+                           !before.is_ended_by_reboot && before.spec.image == slot.task->spec.image &&
                            before.spec.arguments == slot.task->spec.arguments &&
                            before.spec.environment == slot.task->spec.environment;
   return has_crashed ? std::min(before.status_time - before.created + kMarginAfterCrash, kLongestWatch) : Duration{0};

@@ -6,6 +6,7 @@
 #include "aws/timestamp.h"
 #include "base/json_fields.h"
 #include "docker/labels.h"
+#include "node/apps/tasks/preparation.h"
 
 namespace terrace::node {
 
@@ -19,7 +20,7 @@ constexpr Duration kCauseTimeout = std::chrono::seconds(5);  // a node looks for
 constexpr uint64_t kMissingContainerCode = 255;
 constexpr Duration kDockersLead = std::chrono::minutes(2);
 
-// A worker drops the error of its pull, and reports only that it lacks the image.
+// Before Docker 29.7, a worker drops the error of its pull, and reports only that it lacks the image.
 std::string with_registry_error(const std::string& error, const std::string& said) {
   static const RE2 kRefusal("(?i)no basic auth|unauthorized|denied|authentication required");
   return fmt::format("{}. Asking its registry failed: {}{}", error, said,
@@ -56,7 +57,7 @@ void explain_tasks(DockerView& docker, const WorkerReports& reports, Duration no
   for (SwarmTask& task : docker.tasks) {
     const std::string& service = task.service_id;
     const std::string error = task.error;
-    if (error.starts_with("No such image") && !registry_errors[service].empty())
+    if (is_failed_pull(preparation_of(task)) && !registry_errors[service].empty())
       task.error = with_registry_error(error, registry_errors[service]);
     // Docker removes a task's container on its way down, and misses it afterwards. Its node has nothing to report.
     task.is_ended_by_reboot = task.state == TaskState::kFailed && error.starts_with("No such container");
