@@ -111,7 +111,7 @@ const Record<RunRequest> kRunRequest =
 const Record<OutputRequest> kOutputRequest = declare_record<OutputRequest>(
     "etcd/apps/runs/{APP}/requests/{ID}.json", 4 * kKiB, "a request for a run's output", kDelete, RecordKind::kPassing);
 const Record<OutputPage> kOutputPage = declare_record<OutputPage>(
-    "etcd/apps/runs/{APP}/output/{ID}.json", 8 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
+    "etcd/apps/runs/{APP}/output/{ID}.json", 10 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
 const Record<DigestRequest> kDigestRequest =
     declare_record<DigestRequest>("etcd/apps/runs/{APP}/tags/{ID}.json", 256 * kKiB,
                                   "a deploy's request for the digests of tags", kDelete, RecordKind::kPassing);

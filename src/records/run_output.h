@@ -13,6 +13,7 @@ namespace terrace::inline records {
 struct OutputRequest {
   std::string run;
   uint64_t position = 0;  // OutputPage::next of the page before
+  bool takes_raw = false;  // see raw_text(); the programs of 0.4.0 neither send nor read that
 };
 
 struct OutputPiece {
@@ -39,5 +40,11 @@ struct OutputPage {
 void describe(Fields& fields, OutputRequest& request);
 void describe(Fields& fields, OutputPiece& piece);
 void describe(Fields& fields, OutputPage& page);
+
+// Returns the page's JSON with only the sizes of its pieces, and then a NUL and their bytes. That spares the Base64.
+std::string raw_text(const OutputPage& page);
+// Reads both forms.
+template <>
+Result<OutputPage> from_text<OutputPage>(const std::string& text);
 
 }  // namespace terrace::inline records

@@ -34,7 +34,7 @@ Status<> OutputDelivery::verdict(const Run& run) const {
 
 // An error that may pass becomes a page.
 Result<OutputPage> OutputDelivery::next_page(const Run& run) {
-  const OutputRequest request{run.id, position_};
+  const OutputRequest request{run.id, position_, true};
   Result<OutputPage> page = ask_leader(apps_, asking_, kOutputRequest.of(run.app), request, kOutputPage.of(run.app));
   if (page.ok() || page.error().code == Error::kInterrupted) return page;
   const bool lasts = needs_operator(page.error());

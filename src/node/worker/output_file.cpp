@@ -21,6 +21,7 @@ constexpr size_t kMaxEntryBytes = 128U << 10U;  // Docker splits a line at 16 Ki
 constexpr size_t kBlockBytes = 256U << 10U;
 // A page ends with the block that reaches one of these.
 constexpr size_t kPageBytes = 4U << 20U;
+constexpr size_t kRawPageBytes = 8U << 20U;
 constexpr size_t kPagePieces = 10000;
 constexpr uint64_t kPageFileBytes = 32U << 20U;
 constexpr uint64_t kFullDiskBytes = 16U << 20U;  // that are free
@@ -122,10 +123,10 @@ std::string unreadable_output(int error) {
   return fmt::format("Docker's log of the task can't be read: {}.", std::strerror(error));
 }
 
-OutputPage read_output_page(const Descriptor& file, uint64_t position, bool has_ended) {
+OutputPage read_output_page(const Descriptor& file, uint64_t position, bool has_ended, size_t limit) {
   OutputPage page{.rest = Rest::kMore, .next = position};
   std::string buffer(kBlockBytes, '\0');
-  while (page.next - position < kPageFileBytes && page.pieces.size() < kPagePieces && output_bytes(page) < kPageBytes) {
+  while (page.next - position < kPageFileBytes && page.pieces.size() < kPagePieces && output_bytes(page) < limit) {
     const ssize_t count = ::pread(file.get(), buffer.data(), buffer.size(), static_cast<off_t>(page.next));
     if (count < 0) return with_loss({}, unreadable_output(errno));
     const std::string_view block(buffer.data(), static_cast<size_t>(count));
@@ -144,7 +145,7 @@ OutputPage read_output_page(const Descriptor& file, uint64_t position, bool has_
 }  // namespace
 
 // The second file only shows that the first was full. Each option overrides the node's default.
-OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended) {
+OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended, bool is_raw) {
   const Descriptor file = open_file(path, O_RDONLY);
   const int error = errno;
   // Docker renames a full file before it creates the next. So without that name, the open file is the first.
@@ -153,7 +154,7 @@ OutputPage read_output_file(const std::string& path, uint64_t position, bool has
                      "The output is over the limit of 1 GB, in which each line counts 30 bytes more. Compress it, or "
                      "write it to a volume or a bucket.");
   if (!file.valid()) return with_loss({}, unreadable_output(error));
-  return read_output_page(file, position, has_ended);
+  return read_output_page(file, position, has_ended, is_raw ? kRawPageBytes : kPageBytes);
 }
 
 }  // namespace terrace::node

@@ -12,7 +12,7 @@
 
 namespace terrace::node {
 
-// Returns the page at `position`. `has_ended` must be from before the call.
-OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended);
+// Returns the page at `position`. `has_ended` must be from before the call. A page for raw_text() is larger.
+OutputPage read_output_file(const std::string& path, uint64_t position, bool has_ended, bool is_raw = false);
 
 }  // namespace terrace::node

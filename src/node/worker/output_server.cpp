@@ -21,7 +21,7 @@ bool keeps_all_output(const nlohmann::json& container) {
 }
 
 OutputPage page_of_container(const nlohmann::json& container, const Clock& clock, const std::string& root,
-                             uint64_t position) {
+                             const OutputTicket& ticket) {
   using enum OutputPage::Rest;
   if (!keeps_all_output(container)) return {kLost, "The task's log has settings that drop output."};
   const nlohmann::json& state = object_at(container, "State");
@@ -31,7 +31,7 @@ OutputPage page_of_container(const nlohmann::json& container, const Clock& clock
   const bool has_ended = status == "exited";
   const std::string path =
       fmt::format("var/lib/docker/containers/{}/local-logs/container.log", text_at(container, "Id"));
-  OutputPage page = read_output_file(join_path(root, path), position, has_ended);
+  OutputPage page = read_output_file(join_path(root, path), ticket.position, has_ended, ticket.takes_raw);
   // Docker does not sync the file.
   const Duration booted = clock.wall() - clock.monotonic();
   if (page.rest == kNothing && aws::parse_timestamp(text_at(state, "FinishedAt")).value_or(Duration{0}) < booted) {
@@ -46,7 +46,7 @@ OutputPage page_of_container(const nlohmann::json& container, const Clock& clock
 Task<OutputPage> container_output(DockerEngine& docker, const Clock& clock, std::string root, OutputTicket ticket) {
   const std::string path = "/containers/" + percent_encode(ticket.container) + "/json";
   const DockerEngine::Response container = co_await docker.get(path);
-  if (container.ok()) co_return page_of_container(*container, clock, root, ticket.position);
+  if (container.ok()) co_return page_of_container(*container, clock, root, ticket);
   if (container.error().status == 404)
     co_return OutputPage{OutputPage::Rest::kLost, "The task's container is removed."};
   co_return OutputPage{OutputPage::Rest::kUnreachable,
@@ -61,6 +61,7 @@ Task<Page> serve_output(DockerEngine& docker, const Clock& clock, std::string ro
   const Result<OutputTicket> ticket = from_text<OutputTicket>(*stored ? (*stored)->value : "");
   if (!ticket.ok()) co_return Page{403, "text/plain", "it does not know the ticket"};
   OutputPage page = co_await container_output(docker, clock, std::move(root), *ticket);
+  if (ticket->takes_raw) co_return Page{200, "application/octet-stream", raw_text(page)};
   co_return Page{200, "application/json", records::to_text(std::move(page))};
 }
 

@@ -8,6 +8,7 @@
 #include "node/apps/output/output_relay.h"
 #include "node/apps/runs/run_services.h"
 #include "node/worker/output_file.h"
+#include "records/catalog.h"
 
 namespace terrace::node {
 namespace output_test {
@@ -42,13 +43,17 @@ struct Reading {
   std::string output;
   std::string errors;
   uint64_t position = 0;
+  bool is_raw = false;
 
   OutputPage::Rest go_on(const std::string& content, bool has_ended) {
     const Descriptor file = open_file(testing::TempDir(), O_TMPFILE | O_RDWR, 0600);
     EXPECT_EQ(write_all(file.get(), content), 0);
     while (true) {
-      const OutputPage page = read_output_file("/proc/self/fd/" + std::to_string(file.get()), position, has_ended);
-      EXPECT_LT(records::to_text(page).size(), 8U << 20U);
+      const std::string path = "/proc/self/fd/" + std::to_string(file.get());
+      const OutputPage read = read_output_file(path, position, has_ended, is_raw);
+      const std::string text = is_raw ? raw_text(read) : records::to_text(read);
+      EXPECT_LT(text.size(), is_raw ? kOutputPage.max_bytes : 8U << 20U);  // the limit of 0.4.0
+      const OutputPage page = kOutputPage.parse(text).value();
       for (const OutputPiece& piece : page.pieces) (piece.is_error ? errors : output) += piece.bytes;
       position = page.next;
       if (page.rest != kMore) return page.rest;
@@ -73,6 +78,7 @@ TEST(RunOutput, AnyBytesComeBackHoweverTheFileGrows) {
     for (size_t i = 0, k = 0; i < first.size() || k < second.size();)
       file += k == second.size() || (i < first.size() && random() % 2 == 0) ? first[i++] : second[k++];
     Reading reading;
+    reading.is_raw = seed % 2 == 0;
     for (size_t size = 0; size < file.size(); size += random() % 400000)
       ASSERT_EQ(reading.go_on(file.substr(0, size), false), kNotYet) << seed;
     ASSERT_EQ(reading.go_on(file, true), kNothing) << seed;
@@ -87,6 +93,24 @@ TEST(RunOutput, StreamsThatAlternateStillFitIntoPages) {
   Reading reading;
   EXPECT_EQ(reading.go_on(file, true), kNothing);
   EXPECT_EQ(reading.output.size() + reading.errors.size(), 120000U);
+}
+
+TEST(RunOutput, TheLargestRawPagesFit) {
+  const std::string pair =
+      entries_of("stdout", std::string(900, 'a'))[0] + entries_of("stderr", std::string(900, 'b'))[0];
+  std::string file;
+  for (int i = 0; i < 6000; ++i) file += pair;
+  Reading reading;
+  reading.is_raw = true;
+  EXPECT_EQ(reading.go_on(file, true), kNothing);
+  EXPECT_EQ(reading.output, std::string(size_t{6000} * 900, 'a'));
+}
+
+TEST(RunOutput, ARawPageOfAnotherLengthIsDamaged) {
+  const std::string text = raw_text({kMore, "", {{false, std::string("a\0b", 3)}, {true, "c"}}, 9});
+  EXPECT_EQ(kOutputPage.parse(text).value().pieces.size(), 2U);
+  for (size_t size = 0; size < text.size(); ++size) EXPECT_FALSE(kOutputPage.parse(text.substr(0, size)).ok()) << size;
+  EXPECT_FALSE(kOutputPage.parse(text + "d").ok());
 }
 
 // A full disk cuts an entry, and later ones may follow it.

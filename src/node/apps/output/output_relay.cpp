@@ -80,45 +80,45 @@ Task<Status<>> OutputRelay::answer(std::string app, std::string id) {
   const Result<Stored<OutputRequest>> request = co_await asked.read(parts_.store, IfDamaged::kNoValue);
   if (!request.ok()) co_return Failure{request.error()};
   if (request->value) {
-    OutputPage page = co_await page_of(app, *request->value);
-    const bool has_more = page.rest == OutputPage::Rest::kMore;
-    const auto record = kOutputPage.of(app).of(id);
-    CO_TRY(co_await record.write(parts_.store, std::move(page)));
+    Fetched fetched = co_await page_of(app, *request->value);
+    SentPage page = fetched.ok() ? std::move(*fetched) : SentPage{records::to_text(fetched.error())};
+    const records::Record<std::string> record{kOutputPage.of(app).of(id)};
+    CO_TRY(co_await record.write(parts_.store, std::move(page.text)));
     pages_[record.key] = parts_.loop.clock().monotonic();
-    if (has_more) expects_until_ = pages_[record.key] + kNextRequestTime;
+    if (page.has_more) expects_until_ = pages_[record.key] + kNextRequestTime;
   }
   co_return co_await parts_.store.erase(asked.key);
 }
 
-Task<OutputPage> OutputRelay::page_of(std::string app, OutputRequest request) {
+Task<OutputRelay::Fetched> OutputRelay::page_of(std::string app, OutputRequest request) {
   const Result<OutputSource, OutputPage> source = find_output(parts_.observed.docker(), app, request.run);
-  if (!source.ok()) co_return source.error();
+  if (!source.ok()) co_return Failure{source.error()};
   const std::string name = parts_.random.uuid();
   const std::string key = kOutputTickets + name;
-  const std::string ticket = records::to_text(OutputTicket{source->container, request.position});
+  const std::string ticket = records::to_text(OutputTicket{source->container, request.position, request.takes_raw});
   const Result<uint64_t> lease = co_await parts_.etcd.grant(parts_.endpoint, kOutputTicketSeconds);
-  if (!lease.ok()) co_return unreachable_output(lease.error().message);
+  if (!lease.ok()) co_return Failure{unreachable_output(lease.error().message)};
   const Status<> stored = co_await parts_.etcd.put(parts_.endpoint, key, ticket, *lease);
-  if (!stored.ok()) co_return unreachable_output(stored.error().message);
-  OutputPage page = co_await ask_node(*source, name);
+  if (!stored.ok()) co_return Failure{unreachable_output(stored.error().message)};
+  Fetched page = co_await ask_node(*source, name);
   (void)co_await parts_.etcd.revoke(parts_.endpoint, *lease);  // or else it expires
   co_return page;
 }
 
-Task<OutputPage> OutputRelay::ask_node(OutputSource source, std::string ticket) {
+Task<OutputRelay::Fetched> OutputRelay::ask_node(OutputSource source, std::string ticket) {
   HttpRequest request;
   request.url = fmt::format("http://{}:{}{}?ticket={}", source.address, kExporterPort, kOutputPath, ticket);
   request.connect_timeout = kOutputConnectTimeout;
   request.timeout = kOutputResponseTimeout;
   request.use_proxy = false;
   request.max_body_bytes = kOutputPage.max_bytes;
-  const HttpResult response = co_await parts_.network.send(std::move(request));
+  HttpResult response = co_await parts_.network.send(std::move(request));
   const std::string node = "The task's node " + source.node;
-  if (!response.ok()) co_return unreachable_output(node + " does not respond");
-  if (response->status != 200) co_return unreachable_output(node + " fails: " + one_line(response->body));
-  Result<OutputPage> page = from_text<OutputPage>(response->body);
-  if (!page.ok()) co_return unreachable_output(node + " has sent an invalid page");
-  co_return std::move(*page);
+  if (!response.ok()) co_return Failure{unreachable_output(node + " does not respond")};
+  if (response->status != 200) co_return Failure{unreachable_output(node + " fails: " + one_line(response->body))};
+  const Result<OutputPage> page = from_text<OutputPage>(response->body);
+  if (!page.ok()) co_return Failure{unreachable_output(node + " has sent an invalid page")};
+  co_return SentPage{std::move(response->body), page->rest == OutputPage::Rest::kMore};
 }
 
 }  // namespace terrace::node

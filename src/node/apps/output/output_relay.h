@@ -45,11 +45,18 @@ class OutputRelay {
   void start();
 
  private:
+  // A page as its node has sent it. Otherwise the page that says why there is none.
+  struct SentPage {
+    std::string text;
+    bool has_more = false;
+  };
+  using Fetched = Result<SentPage, OutputPage>;
+
   Task<void> run();
   Task<void> answer_all();
   Task<Status<>> answer(std::string app, std::string id);
-  Task<OutputPage> page_of(std::string app, OutputRequest request);
-  Task<OutputPage> ask_node(OutputSource source, std::string ticket);
+  Task<Fetched> page_of(std::string app, OutputRequest request);
+  Task<Fetched> ask_node(OutputSource source, std::string ticket);
 
   Parts parts_;
   WarnOnce warnings_{parts_.log};

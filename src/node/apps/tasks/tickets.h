@@ -32,10 +32,12 @@ inline void describe(Fields& fields, ContainerVolumes& volumes) {
 struct OutputTicket {
   std::string container;
   uint64_t position = 0;
+  bool takes_raw = false;  // as in OutputRequest
 };
 inline void describe(Fields& fields, OutputTicket& ticket) {
   fields.required("container", ticket.container);
   fields.required("position", ticket.position);
+  fields.optional("raw", ticket.takes_raw);
 }
 
 // Returns the options of the driver "local" with which a file has all the output, up to the limit.
