@@ -7,6 +7,7 @@
 
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "base/reachable.h"
 #include "compose/https_label.h"
 
 namespace terrace::inline app {
@@ -56,22 +57,17 @@ bool is_public_service(const AppService& service) {
 std::set<std::string> services_that_finish(const Composition& composition) {
   const AppServices services = read_services(composition);
   std::set<std::string> slow, needed;
-  std::vector<std::string> open;
+  std::vector<std::string> roots;
   for (const auto& [name, service] : services) {
     const bool is_slow = service.stop_grace > kUsualStopGrace && service.mode == ServiceMode::kReplicated &&
                          !service.is_idle() && !is_public_service(service);
     if (is_slow) slow.insert(name);
-    if (is_slow || is_public_service(service)) open.push_back(name);
+    if (is_slow || is_public_service(service)) roots.push_back(name);
   }
   if (slow.empty()) return slow;
   const ServiceNeeds needs = needs_in(composition, services);
-  while (!open.empty()) {
-    const std::string name = std::move(open.back());
-    open.pop_back();
-    for (const std::string& other : needs.at(name)) {
-      if (needed.insert(other).second) open.push_back(other);
-    }
-  }
+  for (const std::string& name : roots) needed.insert(needs.at(name).begin(), needs.at(name).end());
+  needed = reached_from(std::move(needed), needs);
   std::erase_if(slow, [&](const std::string& name) { return needed.contains(name); });
   return slow;
 }

@@ -20,7 +20,7 @@ bool TaskFinisher::is_current() const {
   return attempt_ && parts_.loop.clock().monotonic() - attempt_->last_call < kFinishCallGap;
 }
 
-// If it can't tell, the drain still gives each task some minutes.
+// If it can't tell for a minute, the drain still gives each task some minutes.
 Task<bool> TaskFinisher::finish() {
   const Duration now = parts_.loop.clock().monotonic();
   if (!is_current()) attempt_ = Attempt{now};
@@ -30,8 +30,7 @@ Task<bool> TaskFinisher::finish() {
   warnings_.check("letting tasks finish their work", is_empty);
   if (is_empty.ok()) attempt_->last_seen = now;
   const bool is_late = now - attempt_->paused.value_or(now) > kLongestDrain + kFinishPatience;
-  attempt_->is_done =
-      is_empty.ok() ? *is_empty || is_late : !attempt_->paused || now - attempt_->last_seen > kFinishPatience;
+  attempt_->is_done = is_empty.ok() ? *is_empty || is_late : now - attempt_->last_seen > kFinishPatience;
   co_return attempt_->is_done;
 }
 

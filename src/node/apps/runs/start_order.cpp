@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/reachable.h"
 #include "node/apps/runs/runs.h"
 
 namespace terrace::node {
@@ -15,20 +16,6 @@ using Edges = std::map<std::string, Names>;
 // A swarm resolves a service's name only once it is healthy, so a plain depends_on waits for that. But the service may
 // need the work of the one that waits. Docker's first check comes after 30 seconds by default.
 constexpr Duration kTimeToBecomeHealthy = std::chrono::seconds(45);
-
-// Returns `start`, and all that the edges lead to from there.
-Names reached_from(Names start, const Edges& edges) {
-  std::vector<std::string> open(start.begin(), start.end());
-  while (!open.empty()) {
-    const auto next = edges.find(open.back());
-    open.pop_back();
-    if (next == edges.end()) continue;
-    for (const std::string& name : next->second) {
-      if (start.insert(name).second) open.push_back(name);
-    }
-  }
-  return start;
-}
 
 // A migration has only its stated tries, and a service that serves loses nothing by waiting.
 Names& names_for(Awaited& awaited, const std::string& name, Condition condition, const RolloutPlan& plan) {
