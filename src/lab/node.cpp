@@ -38,6 +38,7 @@ mkdir -p "$ROOT/run" "$ROOT/var/lib/docker"
 rm -rf "$ROOT/run/docker" "$ROOT/run/docker.pid" "$ROOT/run/docker.sock" "$ROOT/run/terrace/booted"
 names=$(readlink -m /etc/resolv.conf)
 echo nameserver 127.0.0.1 > "$ROOT/run/resolv.conf"
+mount --bind "$ROOT/run" "$ROOT/run" && mount --make-shared "$ROOT/run" # the agent looks for Docker's mounts there
 mount --bind "$ROOT/run" /run
 case $names in
   /run/*) mkdir -p "${names%/*}" && cp /run/resolv.conf "$names" ;;

@@ -101,12 +101,13 @@ Task<void> Containers::run() {
                                        parts_.settings, log_});
     parts_.effects.loop.spawn(roles_->run());
     parts_.effects.loop.spawn(pause_.run());
+    parts_.effects.loop.spawn(overlay_.run());
     parts_.effects.loop.spawn(keep_room_for_tasks());
   }
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
                                           proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,
                                           parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr,
-                                          [this] { return disk_.volumes(); }, parts_.probe});
+                                          [this] { return disk_.volumes(); }, parts_.probe, &overlay_.faults()});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   if (terms_) parts_.effects.loop.spawn(watch_for_work());

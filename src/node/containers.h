@@ -24,6 +24,7 @@
 #include "node/swarm/swarm_agent.h"
 #include "node/updates/reboot_trial.h"
 #include "node/worker/data_disk.h"
+#include "node/worker/overlay_keeper.h"
 #include "node/worker/task_finisher.h"
 #include "node/worker/worker_reporter.h"
 #include "node/worker/writer_pause.h"
@@ -109,6 +110,7 @@ class Containers final : public Reporter {
       {parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints, log_, [this] { follow_disk(); }}};
   DataDisk disk_;
   WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
+  OverlayKeeper overlay_{{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_, parts_.root, parts_.settings.address}};
   DockerProbes probes_{docker_,     parts_.effects.network,  parts_.effects.network,
                        parts_.root, parts_.settings.address, "s3." + parts_.settings.region + ".amazonaws.com"};
   RebootTrial trial_{probes_,

@@ -22,11 +22,11 @@ namespace {
 constexpr Duration kConditionInterval = std::chrono::seconds(5);
 constexpr Duration kCertificateCheckInterval = std::chrono::minutes(1);
 constexpr Duration kDockerCheckInterval = std::chrono::seconds(15);
-constexpr Duration kImageCleanupInterval = std::chrono::seconds(30);
+constexpr Duration kFreeSpaceInterval = std::chrono::seconds(30);
 constexpr Duration kProblemsRetry = std::chrono::minutes(1);
 constexpr Duration kSystemctlTimeout = std::chrono::minutes(1);
-constexpr double kRemoveImagesAbove = 0.80;
-constexpr double kRemoveImagesDownTo = 0.70;
+constexpr double kFreeSpaceAbove = 0.80;
+constexpr double kFreeSpaceDownTo = 0.70;
 
 }  // namespace
 
@@ -61,7 +61,7 @@ void NodeMonitor::start(Registration& registration, const NodeCertificate& certi
   loop.spawn(poll([this] { return retry_mounts(); }, kConditionInterval, "mounting disks"));
   if (etcd_failure_ || !settings_.containers.empty())
     loop.spawn(poll([this] { return check_docker(); }, kDockerCheckInterval, "checking Docker"));
-  loop.spawn(poll([this] { return remove_images(); }, kImageCleanupInterval, "removing unused images"));
+  loop.spawn(poll([this] { return free_space(); }, kFreeSpaceInterval, "freeing space on Docker's disk"));
 }
 
 Task<void> NodeMonitor::poll(std::function<Task<Status<>>()> pass, Duration interval, std::string subject) {
@@ -199,7 +199,7 @@ Task<Status<>> NodeMonitor::check_docker() {
   co_return Status<>();
 }
 
-Task<Status<>> NodeMonitor::remove_images() {
+Task<Status<>> NodeMonitor::free_space() {
   const std::string path = join_path(root_, "var/lib/docker");
   const auto is_above = [this, path](double share) {
     const std::optional<DiskUsage> usage = disk_usage(path);
@@ -207,12 +207,14 @@ Task<Status<>> NodeMonitor::remove_images() {
   };
   std::string kept = etcd_image_id(effects_.files, root_);
   // A member that has no record cannot tell which image is etcd's last good one.
-  if (!is_above(kRemoveImagesAbove) || (etcd_failure_ && kept.empty())) {
+  if (!is_above(kFreeSpaceAbove) || is_docker_held() || (etcd_failure_ && kept.empty())) {
     cleaner_.reset();
     co_return Status<>();
   }
-  std::function<bool()> needs_space = [&is_above] { return is_above(kRemoveImagesDownTo); };
-  co_return co_await cleaner_.pass(std::move(kept), std::move(needs_space));
+  std::function<bool()> needs_space = [&is_above] { return is_above(kFreeSpaceDownTo); };
+  const Status<> containers = co_await container_cleaner_.pass(needs_space);
+  const Status<> images = co_await cleaner_.pass(std::move(kept), std::move(needs_space));
+  co_return containers.ok() ? images : containers;
 }
 
 // A member registers through its own etcd. Without that, only the bucket can tell the operator why.

@@ -1,5 +1,5 @@
-// Finds a node's own problems, and repairs what is safe to repair: it retries mounts and Docker, and removes unused
-// images. /health, the metrics, the registry and, on members of etcd, the bucket get its results.
+// Finds a node's own problems, and repairs what is safe to repair: it retries mounts and Docker, and removes stopped
+// containers and unused images. /health, the metrics, the registry and, on members of etcd, the bucket get its results.
 #pragma once
 
 #include <functional>
@@ -17,6 +17,7 @@
 #include "node/runtime/report_page.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
+#include "node/swarm/stopped_containers.h"
 #include "node/swarm/unused_images.h"
 #include "node/worker/data_disk.h"
 #include "records/bucket_store.h"
@@ -49,7 +50,7 @@ class NodeMonitor final : public Reporter {
   Task<Status<>> read_docker_version();
   NodeVersions versions() const;
   Task<Status<>> systemctl(std::vector<std::string> arguments);
-  Task<Status<>> remove_images();
+  Task<Status<>> free_space();
   Task<Status<>> publish();
   bool is_docker_held() const { return data_disk_ != nullptr && data_disk_->holds_docker(); }
   void set_condition(NodeCondition condition);
@@ -65,6 +66,7 @@ class NodeMonitor final : public Reporter {
   SystemProcesses processes_;
   DockerEngine docker_;
   ImageCleaner cleaner_;
+  ContainerCleaner container_cleaner_{docker_, processes_, log_};
   NodeDisks disks_;
   PendingReboot pending_;
   SystemUpdates system_{effects_.clock, effects_.files, processes_, log_, root_};

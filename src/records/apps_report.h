@@ -92,6 +92,7 @@ struct ServiceView {
 namespace warning_code {
 inline constexpr const char* kCrashLoop = "crash_loop";
 inline constexpr const char* kIsolated = "isolated";           // a task's node has left Docker's gossip
+inline constexpr const char* kUnreachable = "unreachable";     // another node has no path to one of its tasks
 inline constexpr const char* kNoServers = "no_servers";        // a proxy does not find the running tasks
 inline constexpr const char* kClosedPort = "closed_port";      // no running task listens on its public port
 inline constexpr const char* kStopped = "stopped";             // for a restore or a move

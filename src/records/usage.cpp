@@ -7,6 +7,7 @@ namespace terrace::inline records {
 void describe(Fields& fields, TaskLoad& load) {
   fields.optional("millicores", load.millicores);
   fields.required("memory", load.memory);
+  fields.optional("written", load.written);
 }
 
 void describe(Fields& fields, Space& space) {

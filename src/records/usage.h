@@ -14,6 +14,7 @@ namespace terrace::inline records {
 struct TaskLoad {
   std::optional<uint64_t> millicores;  // nullopt until the second measurement
   uint64_t memory = 0;                 // in bytes, without the cache that the kernel can drop
+  std::optional<uint64_t> written = {};  // bytes in its container, outside of volumes; nullopt until it is measured
   bool operator==(const TaskLoad&) const = default;
 };
 

@@ -5,6 +5,7 @@ The cases of a class share one lab, and each leaves it healthy."""
 import json
 import os
 import pathlib
+import re
 import shutil
 from typing import Any
 
@@ -30,8 +31,8 @@ class BootCase(lab.LabCase):
     one: lab_booted.BootedLab
     cluster: pathlib.Path
 
-    def terrace(self, *words: str) -> str:
-        return self.one.run("exec", "terrace", *words)
+    def terrace(self, *words: str, expect: int | None = 0) -> str:
+        return self.one.run("exec", "terrace", *words, expect=expect)
 
     def health(self, node: str) -> dict[str, Any]:
         return self.one.all_nodes()[node]["health"] or {}
@@ -68,7 +69,8 @@ class BootCase(lab.LabCase):
         return self.one.sh(MEMBER, "docker inspect --format '{{.Config.Image}}' etcd").strip()
 
     def push_image(self, tag: str, files: dict[str, bytes]) -> None:
-        self.one.push(swarm.save_image(pathlib.Path(self.one.folder.name, "image.tar"), tag, ["sh", "sleep"], files))
+        archive = pathlib.Path(self.one.folder.name, "image.tar")
+        self.one.push(swarm.save_image(archive, tag, ["sh", "sleep", "cat"], files))
 
     def deploy(self, **service: Any) -> None:
         self.push_image("sleeper:1", {})
@@ -230,6 +232,27 @@ class Faults(BootCase):
         self.one.sh(WORKER, "docker image inspect built-here:1 && docker volume inspect kept")
         self.assertEqual(self.task(), task)
         self.one.sh(WORKER, f"rm {filler}")
+
+    def test_a_task_that_fills_the_docker_disk_is_found_and_freed(self) -> None:
+        fill = "[ -e /data/filled ] || { echo kept >/data/filled; cat /dev/zero >/filler; }; sleep 9999"
+        self.deploy(volumes=["/opt/data:/data"], command=["sh", "-c", fill])
+        self.until_operator_sees("disk_full")
+        self.assertIn("terrace apps top", self.terrace("status", expect=None))
+        until("top shows it", lambda: re.search(r"shop +db\.1 .* [\d.]+ GiB", self.terrace("apps", "top")), 180)
+        self.terrace("apps", "scale", "shop", "db=0")
+        self.until_no_problem()
+        self.terrace("apps", "scale", "shop", "db=1")
+        self.assertEqual(self.one.sh(WORKER, "cat /opt/data/filled && rm /opt/data/filled"), "kept\n")
+
+    def test_a_crash_that_fills_the_docker_disk_keeps_its_last_lines(self) -> None:
+        self.deploy()
+        crashed = self.task()
+        self.one.sh(WORKER, f"docker exec {crashed} sh -c 'echo last words >/proc/1/fd/1; cat /dev/zero >/filler; :'")
+        self.until_problem(WORKER, "disk_full")
+        self.one.sh(WORKER, f"docker kill {crashed}")
+        self.until_no_problem()
+        self.assertNotEqual(self.task(), crashed)
+        self.assertIn("last words", self.terrace("apps", "logs", "shop"))
 
     def test_member_without_its_data_disk_waits_for_it(self) -> None:
         self.one.etcdctl("put", "kept", "on the disk")

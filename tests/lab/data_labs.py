@@ -24,7 +24,8 @@ def with_deploy(service: dict[str, Any], **deploy: Any) -> dict[str, Any]:
 class DataCase(AppsCase):
     def begin_with_image(self, *options: str) -> None:
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
-        image = swarm.save_image(self.folder / "box.tar", "box:1", ["sh", "sleep", "cat", "mkdir"], {})
+        programs = ["sh", "sleep", "cat", "mkdir", "httpd", "timeout", "wget"]
+        image = swarm.save_image(self.folder / "box.tar", "box:1", programs, {})
         self.begin("-size=1", f"-preload={image}", *options)
 
     def deploy(self, name: str, services: dict[str, Any], expect: int = 0, **parts: Any) -> str:

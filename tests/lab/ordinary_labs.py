@@ -53,6 +53,7 @@ class OrdinaryFiles(lab.LabCase):
         self.assertIn("it runs", self.terrace("run", "site", "slow", "--", "/busybox", "echo", "it runs"))
         self.a_crash_is_rolled_back_at_once()
         self.a_scale_waits_for_a_job_and_then_nothing_is_held()
+        self.a_removal_leaves_nothing_in_the_way()
 
     def a_crash_is_rolled_back_at_once(self) -> None:
         crashing = services(2, "/busybox sleep 3; exit 3")
@@ -71,6 +72,13 @@ class OrdinaryFiles(lab.LabCase):
         status = ordinary_site.run(self.swarm, "curl", "-so/dev/null", "-w%{http_code}", "https://store.lab.localhost/")
         self.assertEqual(status, "503")
         self.assertLess(time.monotonic() - began, 20, "a held request fails after 30 seconds")
+
+    def a_removal_leaves_nothing_in_the_way(self) -> None:
+        self.terrace("remove", "-auto-approve", "site")
+        self.assertEqual(self.swarm.docker("worker-1", "ps", "--quiet", "--filter=name=site_"), "")
+        self.assertEqual(self.swarm.docker("worker-1", "network", "ls", "--quiet", "--filter=name=site_"), "")
+        self.deploy({"slow": site("slow", 3)})
+        self.assertEqual(ordinary_site.run(self.swarm, "curl", "-sm30", "https://slow.lab.localhost/"), "up")
 
 
 if __name__ == "__main__":

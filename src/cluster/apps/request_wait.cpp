@@ -166,6 +166,7 @@ class RequestWait {
     for (const Run& run : app.runs.value_or(std::vector<Run>())) {
       if (run.kind != RunKind::kMigration || run.version != app.version) continue;
       if (run.is_active()) say_once(run.id, "Running the migration " + run.service);
+      if (run.is_active() && !run.why.empty()) say_once(run.why, obstacle_text(run.why));
       if (run.is_active()) waiting_ = run.service;
       if (run.state == RunState::kSucceeded && app.failed.empty()) say_once(run.id + " done", run.service + " is done");
     }
@@ -218,8 +219,8 @@ void report_success(Reporter& reporter, const AppReport& app) {
       warnings.insert(fmt::format("{} keeps the digest that it had, because its registry did not answer: {}",
                                   each.image, each.registry_error));
     using namespace warning_code;
-    for (const char* code : {kNoServers, kClosedPort, kOneAddress, kRepeats, kServerDone, kVolumeLost, kVolumeSplit,
-                             kUnplaced, kCutOff, kImageVolume}) {
+    for (const char* code : {kNoServers, kUnreachable, kClosedPort, kOneAddress, kRepeats, kServerDone, kVolumeLost,
+                             kVolumeSplit, kUnplaced, kCutOff, kImageVolume}) {
       if (each.warnings.contains(code)) warnings.insert(each.warnings.at(code));
     }
     if (!each.volume_loss.empty()) warnings.insert(each.volume_loss);
@@ -264,7 +265,10 @@ const Run* failed_migration(const AppReport& app) {
 
 Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& request, Duration timeout,
                                                bool shows_output) {
-  const WaitOptions options{.timeout = timeout, .timed_out = {Error::kTimeout, request.app + " is not done yet"}};
+  const WaitOptions options{.interval = std::chrono::milliseconds(150),
+                            .max_interval = std::chrono::milliseconds(400),
+                            .timeout = timeout,
+                            .timed_out = {Error::kTimeout, request.app + " is not done yet"}};
   RequestWait wait(apps, request, shows_output);
   TRY(await_leader(apps.cluster, apps.reporter, options, wait.continues, [&] { return wait.poll(); }));
   return std::move(wait.ended);

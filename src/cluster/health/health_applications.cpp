@@ -127,6 +127,7 @@ class AppJudge {
     static const std::map<std::string, const char*> kPredicates = {
         {warning_code::kCrashLoop, "keeps crashing"},
         {warning_code::kIsolated, "has tasks on an isolated node"},
+        {warning_code::kUnreachable, "has tasks that can't reach each other"},
         {warning_code::kNoServers, "is not reached by all proxies"},
         {warning_code::kClosedPort, "does not listen on its public port"},
         {warning_code::kOneNode, "depends on one node"},

@@ -319,6 +319,11 @@ std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_work
       problem.summary = nodes_subject(group.role, ids, text->verb, text->plural);
       if (ids.size() > 1) problem.cause = fmt::format("{}: {} The nodes: {}.", ids[0], problem.cause, some_of(ids));
       problem.command = fmt::format(fmt::runtime(text->command), ids[0]);
+      const std::string_view code = text->reported;
+      if ((code == problem_code::kDiskFull || code == kDiskFilling) && !is_etcd && facts.swarm) {
+        problem.cause += " To free what a task has written, scale its service to 0 and back.";
+        problem.command = "terrace apps top";
+      }
       problems.push_back(std::move(problem));
     }
   }

@@ -5,6 +5,7 @@
 #include "app/admission/image_fit.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "node/apps/deploy/stuck_pulls.h"
 #include "node/apps/runs/secret_users.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
@@ -95,7 +96,16 @@ Task<bool> Applications::run_reading_stage(const char* subject, Task<Status<>> s
   co_return done.ok();
 }
 
+// Quick passes take at most a quarter of the leader's time.
 Task<void> Applications::reconcile() {
+  const Duration began = clock_.monotonic();
+  quick_pass_at_ = Duration::max();
+  co_await pass();
+  const Duration ended = clock_.monotonic();
+  quick_pass_at_ = ended + 3 * (ended - began);
+}
+
+Task<void> Applications::pass() {
   unreadable_.clear();
   const Result<bool> reloaded = co_await catch_exceptions(desired_.refresh(observed_.records()));
   warnings_.check("reading the desired state", reloaded);
@@ -153,7 +163,9 @@ Task<void> Applications::record_history() {
 }
 
 Task<bool> Applications::has_new_work() {
-  return changes_.poll(std::ranges::any_of(runs_.book().runs, &Run::is_active));
+  const bool has_changes = co_await changes_.poll(std::ranges::any_of(runs_.book().runs, &Run::is_active));
+  co_return has_changes ||
+      (clock_.monotonic() >= quick_pass_at_ && has_young_rollout(observed_.records(), clock_.wall()));
 }
 
 Task<void> Applications::change_applications(bool was_busy) {
@@ -167,6 +179,9 @@ Task<void> Applications::change_applications(bool was_busy) {
   if (!was_busy) co_await run_stage("the tasks that have ended", endings_.reconcile(data_.held_apps()));
   if (!was_busy && stacks_.is_current())
     co_await run_stage("the applications", deployer_.reconcile(runs, inbox_.for_deploys(), proxies()));
+  if (stacks_.was_read())
+    co_await run_stage("pulling the images of stuck tasks",
+                       repeat_stuck_pulls(docker_, logins_, next_stuck_pull_step(observed_.docker(), clock_.wall())));
   co_await run_stage("telling the workers which tasks to wait for", announce_waits());
   if (!was_busy && !deployer_.is_busy()) {
     // A task that is released from its node needs a valid login.
@@ -286,6 +301,7 @@ AppsReport Applications::report() const {
   if (has_records_ && stacks_.was_read()) deployer_.add_to(report);
   if (has_records_) inbox_.add_to(report, deployer_.obstacles());
   for (AppReport& app : report.applications) app.runs = recent_runs(runs_.book(), app.name);
+  explain_stuck_runs(observed_.docker(), report);
   for (const std::string& problem : repository_.problems()) report.problems.push_back({problem});
   for (SwarmProblem& problem : databases_.problems()) report.problems.push_back(std::move(problem));
   if (!workers_.last_change().empty()) report.problems.push_back({workers_.last_change(), SwarmProblem::kNotice});

@@ -75,6 +75,7 @@ class Applications {
   AppsReport report() const;
 
  private:
+  Task<void> pass();
   // Runs one stage of a pass, and logs its error. Returns whether it succeeded.
   Task<bool> run_stage(const char* subject, Task<Status<>> stage);
   // The same for a stage that reads a record. An error that needs an operator goes into the report.
@@ -126,9 +127,10 @@ class Applications {
   DigestResponder digests_;
   ImageExpiry images_;
   WarnOnce warnings_;
-  std::map<std::string, Error> unreadable_;  // by stage, in this pass
-  std::string routes_id_;                    // of the routes that the proxies should have
-  bool has_records_ = false;                 // this pass has read them
+  std::map<std::string, Error> unreadable_;   // by stage, in this pass
+  std::string routes_id_;                     // of the routes that the proxies should have
+  Duration quick_pass_at_ = Duration::max();  // monotonic: when a pass is due while a rollout is young
+  bool has_records_ = false;                  // this pass has read them
 };
 
 }  // namespace terrace::node

@@ -14,6 +14,7 @@
 #include "node/apps/tasks/worker_report.h"
 #include "node/proxy/haproxy_config.h"
 #include "node/runtime/agent_command.h"
+#include "node/swarm/docker_namespace.h"
 #include "node/swarm/swarm_documents.h"
 #include "node/updates/name_lookup.h"
 
@@ -23,7 +24,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kDockerNamespaces = "/run/docker/netns/";  // mounts, which only Docker's own path shows
 constexpr const char* kProbeImage = "terrace-probe";
 constexpr int kDiscardPort = 9;
 constexpr size_t kPeersTried = 3;
@@ -133,7 +133,7 @@ Task<Status<>> DockerProbes::try_network(JoinedNetwork joined) {
   if (peers->empty()) co_return Status<>();
   for (const std::string& peer : *peers) {
     int socket = -1;
-    CO_TRY(inside_network(kDockerNamespaces + joined.sandbox, [&] { socket = new_socket(); }));
+    CO_TRY(inside_network(docker_namespace(root_, joined.sandbox), [&] { socket = new_socket(); }));
     const SocketAddress to{peer, kDiscardPort};
     const Result<std::unique_ptr<Stream>> stream = co_await connect_stream(readiness_, socket, to, kProbeTimeout);
     // A refusal, too, has come from the other node.
@@ -154,7 +154,7 @@ Task<Status<>> DockerProbes::reach_other_nodes() {
 
 Task<bool> DockerProbes::resolves(std::string sandbox, std::string name) {
   int socket = -1;
-  if (!inside_network(kDockerNamespaces + sandbox, [&] { socket = new_lookup_socket(); }).ok()) co_return false;
+  if (!inside_network(docker_namespace(root_, sandbox), [&] { socket = new_lookup_socket(); }).ok()) co_return false;
   const SocketAddress docker_dns{"127.0.0.11", 53};
   co_return co_await has_address(readiness_, socket, docker_dns, std::move(name), kProbeTimeout);
 }

@@ -23,6 +23,8 @@ Task<void> WorkerReporter::watch_volumes() {
   while (true) {
     const Duration began = parts_.loop.clock().monotonic();
     co_await update_sizes();
+    const Status<> measured = co_await catch_exceptions(measure_containers());
+    warnings_.check("measuring the containers", measured);
     // Docker walks through all files.
     Duration pause = std::max(kVolumeSizeInterval, 100 * (parts_.loop.clock().monotonic() - began));
     co_await parts_.loop.sleep(pause);
@@ -41,6 +43,19 @@ Task<Status<>> WorkerReporter::measure_volumes() {
   co_return Status<>();
 }
 
+Task<Status<>> WorkerReporter::measure_containers() {
+  const std::string path = docker_path("/containers/json", {{"label", {kTaskIdLabel}}}) + "&size=1";
+  const DockerEngine::Response containers = co_await parts_.docker.get(path);
+  layer_sizes_.clear();
+  if (!containers.ok()) co_return Failure{containers.error().message};
+  for (const nlohmann::json& container : *containers) {
+    // Docker leaves out a size of 0, and gives -1 if it can't tell.
+    if (container.contains("SizeRw") && !container["SizeRw"].is_number_unsigned()) continue;
+    layer_sizes_[text_at(object_at(container, "Labels"), kTaskIdLabel)] = number_at(container, "SizeRw");
+  }
+  co_return Status<>();
+}
+
 Task<Status<>> WorkerReporter::list_volumes() {
   const VolumesDisk disk = parts_.disk();
   const DockerEngine::Response listed = co_await parts_.docker.get("/volumes");
@@ -53,6 +68,19 @@ Task<Status<>> WorkerReporter::list_volumes() {
   if (inventory.size() > kMaxReportedVolumes) co_return Failure{std::string("this node has too many to report")};
   report_.inventory = std::move(inventory);
   report_.disk = disk.id;
+  co_return Status<>();
+}
+
+// After an error the last list stays.
+Task<Status<>> WorkerReporter::list_networks() {
+  const std::string path = docker_path("/networks", {{"label", {kStackLabel}}});
+  const DockerEngine::Response networks = co_await parts_.docker.get(path);
+  if (!networks.ok()) co_return Failure{networks.error().message};
+  report_.network_owners.clear();
+  for (const nlohmann::json& each : *networks) {
+    if (text_at(each, "Driver") == "overlay")
+      report_.network_owners.insert(text_at(object_at(each, "Labels"), kStackLabel));
+  }
   co_return Status<>();
 }
 
@@ -107,7 +135,8 @@ Task<Status<>> WorkerReporter::measure_tasks() {
     const auto sample = stats.ok() ? sample_of(*stats, parts_.loop.clock().monotonic()) : std::nullopt;
     if (!sample) continue;  // it has just ended
     const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
-    const TaskLoad load = load_between(samples_.contains(task) ? std::optional(samples_[task]) : std::nullopt, *sample);
+    TaskLoad load = load_between(samples_.contains(task) ? std::optional(samples_[task]) : std::nullopt, *sample);
+    if (layer_sizes_.contains(task)) load.written = layer_sizes_[task];
     const auto reported = report_.tasks.find(task);
     loads[task] = reported != report_.tasks.end() && is_close(reported->second, load) ? reported->second : load;
     samples[task] = *sample;
@@ -128,12 +157,15 @@ Task<void> WorkerReporter::run() {
         warnings_.check("installing the probe", installed);
         report_.has_probe = installed.ok();
       }
+      if (parts_.overlay != nullptr) report_.overlay = *parts_.overlay;
       co_await follow_disk();
       const Duration now = parts_.loop.clock().monotonic();
       const Status<> exits = co_await catch_exceptions(exits_.update(report_));
       warnings_.check("listing the exited tasks", exits);
       const Status<> starts = co_await catch_exceptions(ports_.update_starts(report_, now));
       warnings_.check("checking the ports of new tasks", starts);
+      const Status<> networks = co_await catch_exceptions(list_networks());
+      warnings_.check("listing the networks", networks);
     }
     if (parts_.proxy != nullptr) {
       const Status<> read = co_await catch_exceptions(read_proxy());

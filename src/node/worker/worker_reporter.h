@@ -39,6 +39,7 @@ class WorkerReporter {
     bool runs_tasks;  // etcd nodes do not
     std::function<VolumesDisk()> disk;
     std::string_view probe = {};  // for install_probe()
+    const OverlayFaults* overlay = nullptr;
   };
   explicit WorkerReporter(Parts parts) : parts_(std::move(parts)) {}
 
@@ -52,7 +53,9 @@ class WorkerReporter {
   Task<void> watch_volumes();
   Task<void> update_sizes();
   Task<Status<>> measure_volumes();
+  Task<Status<>> measure_containers();
   Task<Status<>> list_volumes();
+  Task<Status<>> list_networks();
   Task<void> follow_disk();
   Task<void> watch_load();
   Task<Status<>> measure_tasks();
@@ -67,7 +70,8 @@ class WorkerReporter {
   NodeDisks disks_{parts_.files, parts_.root};
   ExitWatch exits_{parts_.docker, parts_.loop.clock(), parts_.files, parts_.root};
   PortCheck ports_{parts_.docker, parts_.files};
-  std::map<std::string, TaskSample> samples_;  // the last ones, by task
+  std::map<std::string, TaskSample> samples_;    // the last ones, by task
+  std::map<std::string, uint64_t> layer_sizes_;  // by task
   std::optional<WorkerReport> written_;
   Duration written_at_{0};  // monotonic
   size_t endpoint_ = 0;     // advances after a failure

@@ -233,7 +233,13 @@ TEST(AppsStopping, ARolloutNeitherEndsNorTimesOutMeanwhile) {
   view.desired->is_removed = true;
   EXPECT_EQ(next_step(view).move, AppMove::kWriteRecord);
   view.has_stopping_tasks = false;
+  view.has_networks_on_nodes = true;
   EXPECT_EQ(next_step(view).move, AppMove::kRemove);
+  AppView emptied = view;
+  emptied.services.clear();
+  EXPECT_EQ(next_step(emptied).move, AppMove::kWriteRecord);
+  emptied.has_networks_on_nodes = false;
+  EXPECT_EQ(next_step(emptied).move, AppMove::kDeleteRecord);
   view.desired->is_removed = false;
   EXPECT_EQ(next_step(view).next.phase, AppPhase::kRunning);
 }

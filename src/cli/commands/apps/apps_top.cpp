@@ -27,11 +27,12 @@ std::string cpu_text(const TaskLoad& load) {
 
 std::string tasks_table(const Usage& usage, int64_t now, bool color) {
   std::vector<std::vector<std::string>> rows = {
-      {"APP", "TASK", "NODE", "STATE", "CPU", "MEMORY", "LIMIT", "RESTARTS", "AGE"}};
+      {"APP", "TASK", "NODE", "STATE", "CPU", "MEMORY", "LIMIT", "WRITTEN", "RESTARTS", "AGE"}};
   for (const TaskUsage& each : usage.tasks) {
     rows.push_back({each.app, each.task, each.instance.empty() ? "-" : each.instance, each.state,
                     each.load ? cpu_text(*each.load) : "-", each.load ? cluster::size_text(each.load->memory) : "-",
                     each.memory_limit == 0 ? "none" : cluster::size_text(each.memory_limit),
+                    each.load && each.load->written ? cluster::size_text(*each.load->written) : "-",
                     std::to_string(each.restarts), age_text(each.since, now)});
   }
   return usage.tasks.empty() ? "No tasks.\n" : table_text(std::move(rows), color);
@@ -83,8 +84,8 @@ int apps_top_command(Context& context, const Arguments& arguments) {
   bool watches = false;
   Flags flags(
       "apps top [options] [NAME]",
-      "Shows each task with its node, CPU, memory and limit, restarts and age, and each node with its memory and "
-      "disks. A CPU of 100% is one core.");
+      "Shows each task with its node, CPU, memory and limit, what it has written outside of its volumes, restarts "
+      "and age, and each node with its memory and disks. A CPU of 100% is one core.");
   AppsCommand command(context, flags);
   flags.boolean("watch", &watches, "Refresh it every five seconds, until Ctrl-C.");
   flags.boolean("json", &command.json, "Print it as JSON. With -watch, each refresh is one line.");

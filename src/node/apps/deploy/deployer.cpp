@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "aws/timestamp.h"
 #include "aws/to_error.h"
@@ -130,7 +131,7 @@ Task<void> Deployer::record_good_version(std::string app, std::string version) {
 // Notes the pull as an obstacle. An attempt in each pass would keep the leader from its other work.
 bool Deployer::waits_for_pulls(const AppView& view, const AppStep& step) {
   if (step.move != AppMove::kDeploy || view.record != step.next) return false;
-  const PullProgress progress = pull_progress(view.name, step.next, observed_.docker());
+  const PullProgress progress = pull_progress(view.name, step.next, observed_.docker(), clock_.wall());
   if (progress.needs_only_time()) errors_[view.name] = progress.waiting;
   return progress.needs_only_time();
 }
@@ -143,6 +144,19 @@ Task<bool> Deployer::accept(std::string app, size_t count, AppStop stop) {
   const Status<> written = co_await desired_.write(app, std::move(changes));
   warnings_.check("accepting the changes of " + app, written);
   co_return written.ok();
+}
+
+void Deployer::note_networks_on_nodes(AppView& view) {
+  constexpr int64_t kUsualRemovalSeconds = 30;
+  const std::set<std::string> nodes = instances_with_networks(observed_.docker().nodes, observed_.reports(), view.name);
+  view.has_networks_on_nodes = !nodes.empty();
+  const AppRecord* record = observed_.record(view.name);
+  errors_.erase(view.name);
+  if (!nodes.empty() && view.services.empty() && !view.has_stopping_tasks && record != nullptr &&
+      view.now - record->since >= kUsualRemovalSeconds)
+    errors_[view.name] =
+        fmt::format("Docker on {} still has a network of {}. If no other application uses it, reboot that node",
+                    fmt::join(nodes, ", "), view.name);
 }
 
 AppView Deployer::view_of(const std::string& app, const RunBook* runs, const ProxyStates& proxies) {
@@ -158,6 +172,7 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
                        std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
   view.has_stopping_tasks = !observed_.stopping(app).empty();
   view.now = now();
+  if (accepted(app).is_removed) note_networks_on_nodes(view);
   view.listing = listing_of(app);
   if (const AppRecord* record = observed_.record(app)) {
     view.record = with_hosts(with_done_services(*record, view.services), view.services);

@@ -56,6 +56,7 @@ class Deployer {
   Task<Result<std::string>> firing_alarm(std::string app);
   bool waits_for_pulls(const AppView& view, const AppStep& step);
   Task<bool> accept(std::string app, size_t count, AppStop stop);
+  void note_networks_on_nodes(AppView& view);
   AppView view_of(const std::string& app, const RunBook* runs, const ProxyStates& proxies);
   Task<Status<>> start(std::string app, AppStep step, bool is_stopped);
   Task<void> run_in_background(Task<void> work);

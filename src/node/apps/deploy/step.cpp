@@ -405,8 +405,8 @@ AppStep plain_step(const AppView& view) {
     record.stage = AppStage::kWhole;
     record.is_wave = false;
     record.waits.reset();
-    // Docker would give the subnet of such a task's network to another application.
-    if (view.has_live_runs || view.has_stopping_tasks)
+    // Docker would give the subnet of a network that a node still has to another application.
+    if (view.has_live_runs || view.has_stopping_tasks || (view.services.empty() && view.has_networks_on_nodes))
       return view.record == record ? AppStep{} : AppStep{AppMove::kWriteRecord, std::move(record)};
     return {view.services.empty() ? AppMove::kDeleteRecord : AppMove::kRemove, std::move(record)};
   }

@@ -38,7 +38,32 @@ Task<Status<>> GossipWatch::observe() {
   co_return Status<>();
 }
 
+void add_overlay_faults(const std::vector<SwarmNode>& nodes, const WorkerReports& reports, AppsReport& report) {
+  std::map<std::string, std::set<std::string>> instances;  // by the service that they can't reach
+  for (const SwarmNode& node : nodes) {
+    if (!node.is_up() || !reports.contains(node.instance)) continue;
+    const OverlayFaults& faults = reports.at(node.instance).overlay;
+    for (const std::string& service : faults.unreachable) instances[service].insert(node.instance);
+    if (faults.unchecked.empty()) continue;
+    report.problems.push_back(
+        {fmt::format("The tasks on {0} may not reach those on other nodes: {1}. To see more, run \"terrace ssh {0} "
+                     "journalctl -u terraced\".",
+                     node.instance, faults.unchecked)});
+  }
+  for (AppReport& app : report.applications) {
+    for (ServiceView& service : app.services) {
+      const auto lacking = instances.find(app.name + "_" + service.name);
+      if (lacking == instances.end()) continue;
+      service.warnings[warning_code::kUnreachable] =
+          fmt::format("Docker on {} has lost its path to a task of {}. A new task gets a new path.",
+                      fmt::join(lacking->second, ", "), service.name);
+      service.commands[warning_code::kUnreachable] = fmt::format("terrace apps restart {} {}", app.name, service.name);
+    }
+  }
+}
+
 void GossipWatch::add_to(AppsReport& report) const {
+  add_overlay_faults(observed_.docker().nodes, observed_.reports(), report);
   for (AppReport& app : report.applications) {
     for (ServiceView& service : app.services) {
       std::set<std::string> instances;

@@ -11,6 +11,9 @@
 
 namespace terrace::node {
 
+// Adds what the nodes that are up can't repair in their overlay networks.
+void add_overlay_faults(const std::vector<SwarmNode>& nodes, const WorkerReports& reports, AppsReport& report);
+
 class GossipWatch {
  public:
   GossipWatch(DockerEngine& docker, const ObservedState& observed, const Clock& clock)

@@ -10,6 +10,15 @@
 
 namespace terrace::node {
 
+bool has_young_rollout(const std::map<std::string, AppRecord>& records, Duration now) {
+  constexpr Duration kYoungRollout = std::chrono::seconds(30);
+  return std::ranges::any_of(records, [&](const auto& each) {
+    const AppPhase phase = each.second.phase;
+    return (phase == AppPhase::kDeploying || phase == AppPhase::kRollingBack || phase == AppPhase::kRemoving) &&
+           now - std::chrono::seconds(each.second.since) < kYoungRollout;
+  });
+}
+
 Task<bool> ChangeWatch::poll(bool has_runs) {
   Result<bool> has_ended = false;
   Result<bool> has_request = false;

@@ -3,16 +3,21 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <set>
 #include <string>
 
 #include "node/runtime/activity.h"
 #include "node/swarm/docker_engine.h"
+#include "records/apps.h"
 #include "records/bucket_store.h"
 
 namespace terrace::node {
 
 inline constexpr Duration kChangePollInterval = std::chrono::milliseconds(300);
+
+// Returns whether a rollout or a removal has taken its last step so recently that the next one is likely near.
+bool has_young_rollout(const std::map<std::string, AppRecord>& records, Duration now);
 
 class ChangeWatch {
  public:

@@ -74,7 +74,7 @@ std::optional<Space> memory_in(const std::string& meminfo) {
 }
 
 bool is_close(const TaskLoad& reported, const TaskLoad& measured) {
-  return reported.millicores.has_value() == measured.millicores.has_value() &&
+  return reported.millicores.has_value() == measured.millicores.has_value() && reported.written == measured.written &&
          differs_by_at_most(reported.millicores.value_or(0), measured.millicores.value_or(0), kMillicoresIgnored) &&
          differs_by_at_most(reported.memory, measured.memory, std::max(kBytesIgnored, measured.memory / 50));
 }

@@ -63,6 +63,14 @@ bool has_failed_from_its_start(const Json& container, const Json& checks, uint64
                                              time("StartPeriod", Duration{0}) + round * static_cast<int64_t>(streak);
 }
 
+std::set<std::string> parse_names(const Json& document, const char* key) {
+  std::set<std::string> names;
+  for (const std::string& name : strings_at(document, key)) {
+    if (names.size() < kMaxReportedTasks) names.insert(name);
+  }
+  return names;
+}
+
 void parse_starts_and_ends(const Json& document, WorkerReport& report) {
   if (document.contains("enders")) report.enders.emplace();
   for (const auto& [task, word] : object_at(document, "enders").items()) {
@@ -84,11 +92,8 @@ void parse_starts_and_ends(const Json& document, WorkerReport& report) {
       report.first_checks[task] = seconds.get<uint32_t>();
   }
   report.has_probe = flag_at(document, "probe");
-  for (const auto& [key, tasks] : {std::pair("ready", &report.ready), std::pair("one_address", &report.one_address)}) {
-    for (const std::string& task : strings_at(document, key)) {
-      if (tasks->size() < kMaxReportedTasks) tasks->insert(task);
-    }
-  }
+  report.ready = parse_names(document, "ready");
+  report.one_address = parse_names(document, "one_address");
 }
 
 std::map<std::string, std::string> parse_task_causes(const Json& tasks, size_t limit) {
@@ -127,6 +132,9 @@ std::string to_text(const WorkerReport& report) {
   if (!report.one_address.empty()) document["one_address"] = report.one_address;
   if (!report.first_checks.empty()) document["first_checks"] = report.first_checks;
   if (report.has_probe) document["probe"] = true;
+  if (!report.overlay.unreachable.empty()) document["unreachable"] = report.overlay.unreachable;
+  if (!report.overlay.unchecked.empty()) document["overlay_unchecked"] = report.overlay.unchecked;
+  if (!report.network_owners.empty()) document["network_owners"] = report.network_owners;
   if (!report.disk.empty()) document["disk"] = report.disk;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
@@ -140,6 +148,9 @@ WorkerReport parse_worker_report(const std::string& text) {
   report.exits = parse_task_causes(object_at(document, "exits"), kMaxReportedExits);
   report.closed_ports = parse_task_causes(object_at(document, "closed_ports"), kMaxReportedTasks);
   parse_starts_and_ends(document, report);
+  report.overlay.unreachable = parse_names(document, "unreachable");
+  report.network_owners = parse_names(document, "network_owners");
+  report.overlay.unchecked = one_line(text_at(document, "overlay_unchecked"));
   for (const Json& host : list_at(document, "unserved")) {
     if (host.is_string()) report.unserved.insert(host.get<std::string>());
   }
@@ -161,6 +172,7 @@ WorkerReport parse_worker_report(const std::string& text) {
     if (report.tasks.size() == kMaxReportedTasks) break;
     report.tasks[task].memory = number_at(load, "memory");
     if (load.contains("millicores")) report.tasks[task].millicores = number_at(load, "millicores");
+    if (load.contains("written")) report.tasks[task].written = number_at(load, "written");
   }
   if (!document.contains("node")) return report;
   const auto space = [](const Json& each) { return Space{number_at(each, "used"), number_at(each, "size")}; };
@@ -189,6 +201,17 @@ std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::
       paths.insert(own->second.begin(), own->second.end());
   }
   return paths;
+}
+
+std::set<std::string> instances_with_networks(const std::vector<SwarmNode>& nodes, const WorkerReports& reports,
+                                              const std::string& app) {
+  std::set<std::string> instances;
+  for (const SwarmNode& node : nodes) {
+    const auto report = reports.find(node.instance);
+    if (node.is_up() && report != reports.end() && report->second.network_owners.contains(app))
+      instances.insert(node.instance);
+  }
+  return instances;
 }
 
 std::string exit_cause(const Json& container) {

@@ -8,6 +8,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include "docker/swarm_node.h"
 #include "docker/swarm_task.h"
 #include "docker/volume.h"
 #include "records/usage.h"
@@ -28,6 +29,13 @@ struct NodeVolume {
 };
 using VolumeInventory = std::map<std::string, NodeVolume>;  // by name
 
+// What is wrong with a node's overlay networks, and stays so.
+struct OverlayFaults {
+  std::set<std::string> unreachable = {};  // the services with a task to which it has no path, by their full names
+  std::string unchecked = {};              // why it can't tell
+  bool operator==(const OverlayFaults&) const = default;
+};
+
 struct WorkerReport {
   std::map<std::string, std::string> exits;      // exit_cause() of its last exited tasks, by their ids
   std::set<std::string> unserved;                // the hosts for which its proxy has no server
@@ -46,6 +54,8 @@ struct WorkerReport {
   std::string disk = {};  // the ID of the data disk that `inventory` was taken from; empty if that is unknown
   std::map<std::string, uint64_t> first_checks = {};  // first_check_delay() in seconds, by task, unless it is 0
   bool has_probe = false;
+  OverlayFaults overlay = {};
+  std::set<std::string> network_owners = {};  // the applications of which its Docker has a network
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance
@@ -59,6 +69,10 @@ std::map<std::string, uint64_t> volume_sizes(const std::vector<Volume>& volumes)
 
 // Returns the paths at which a service's tasks have files in anonymous volumes. `service` is its full name.
 std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::string& service);
+
+// Returns the instances that are up, and still have a network of the application.
+std::set<std::string> instances_with_networks(const std::vector<SwarmNode>& nodes, const WorkerReports& reports,
+                                              const std::string& app);
 
 // Returns why an inspected container has exited, or an empty string if Docker knows only its exit code.
 std::string exit_cause(const nlohmann::json& container);
