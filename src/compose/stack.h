@@ -35,6 +35,11 @@ void translate_ports(Project& project, Budget& budget);
 void translate_mounts(Project& project, Budget& budget);
 void translate_networks(Project& project);
 
+// Returns whether a network is the nodes' own. Its name in Docker decides, which need not be its key.
+bool is_host_network(const std::string& key, const nlohmann::json& definition);
+// Takes a document before or after its translation.
+bool is_in_host_network(const nlohmann::json& document, const nlohmann::json& service);
+
 const nlohmann::json& deploy_labels(const nlohmann::json& service);
 
 // Calls `step` for each service, and adds what it throws to the project's problems.

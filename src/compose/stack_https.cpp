@@ -66,15 +66,15 @@ void mark_if_private(const std::string& name, Json& labels) {
     labels[kHttpsLabel] = std::string(kPrivateMark) + text_at(labels, kHttpsLabel);
 }
 
-void check_public_service(const std::string& name, const Json& service) {
+void check_public_service(const Project& project, const std::string& name, const Json& service) {
   const Json& deploy = object_at(service, "deploy");
   const Json& labels = object_at(deploy, "labels");
   if (labels.contains(kScheduleLabel) || labels.contains(kMigrationLabel) || text_at(deploy, "mode").ends_with("-job"))
     throw AppProblem{name + " can't be public",
                      fmt::format("It runs to completion. Remove its label {}.", kHttpsLabel)};
-  if (text_at(service, "network_mode") == "host" || object_at(service, "networks").contains("host"))
+  if (is_in_host_network(project.document, service))
     throw AppProblem{name + " can't be public on the host network",
-                     "The proxies reach it through an overlay network. Remove network_mode."};
+                     "The proxies reach it through an overlay network. Take it out of the host network."};
 }
 
 // Returns why two tasks of the service must not run on one node, or an empty string.
@@ -141,7 +141,7 @@ void translate_https(Project& project) {
         throw AppProblem{fmt::format("Both {} and {} have the host {}", owner->second, name, host),
                          "A host or a path can route to only one service. Change one of them."};
     }
-    check_public_service(name, service);
+    check_public_service(project, name, service);
     mark_if_private(name, service["deploy"]["labels"]);
     keep_available(project, name, service);
     if (object_at(service, "networks").empty()) service["networks"]["default"] = Json::object();

@@ -28,7 +28,7 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   if (mode == "host") service["networks"]["host"] = Json::object();
   if (!object_at(service, "networks").contains("host")) return;
   const Json& host = *project.document["networks"].emplace("host", Json{{"external", true}, {"name", "host"}}).first;
-  if (mode == "host" && (!flag_at(host, "external") || host.value("name", "host") != "host"))
+  if (mode == "host" && !is_host_network("host", host))
     throw AppProblem{name + " can't use network_mode: host",
                      "The application's network \"host\" hides the nodes' host network. Rename it."};
 }
@@ -112,6 +112,25 @@ void translate_network(Project& project, const std::string& name, Json& network,
 }
 
 }  // namespace
+
+bool is_host_network(const std::string& key, const Json& definition) {
+  const Json& external = object_at(definition, "external");  // the old form, which stored versions may have
+  if (!flag_at(definition, "external") && external.empty()) return false;
+  const std::string name = text_at(external.empty() ? definition : external, "name");
+  return (name.empty() ? key : name) == "host";
+}
+
+bool is_in_host_network(const Json& document, const Json& service) {
+  if (text_at(service, "network_mode") == "host") return true;
+  std::vector<std::string> keys;
+  for (const Json& key : list_at(service, "networks")) keys.push_back(key.is_string() ? key.get<std::string>() : "");
+  for (const auto& [key, settings] : object_at(service, "networks").items()) keys.push_back(key);
+  if (keys.empty()) keys.emplace_back("default");
+  const Json& networks = object_at(document, "networks");
+  return std::ranges::any_of(keys, [&](const std::string& key) {
+    return networks.contains(key) ? is_host_network(key, networks.at(key)) : key == "host";
+  });
+}
 
 void translate_networks(Project& project) {
   std::set<std::string> joined_networks;

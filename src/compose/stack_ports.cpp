@@ -80,8 +80,7 @@ class PortTranslator {
   PortTranslator(Project& project, Budget& budget) : project_(project), budget_(budget) {}
 
   void translate(const std::string& name, Json& service) {
-    const Json& networks = object_at(service, "networks");
-    const bool is_on_host = text_at(service, "network_mode") == "host" || networks.contains("host");
+    const bool is_on_host = is_in_host_network(project_.document, service);
     Json ports = Json::array();
     std::set<std::string> seen;
     std::set<std::string> local;

@@ -244,7 +244,7 @@ class Confinement {
   }
 
   Status<AppProblem> check_network(const std::string& name, const Json& network) const {
-    if (name == "host" && network.contains("external")) return allowed(app_, "the host network");
+    if (compose::is_host_network(name, network)) return allowed(app_, "the host network");
     AllowList list = definition_list("overlay", "").allow("", "attachable");
     // A subnet of the application's choice would change the proxies' routes.
     if (!is_proxy_network(name))

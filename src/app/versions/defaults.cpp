@@ -80,7 +80,7 @@ std::set<std::string> words_of_start(const Composition& composition, const AppSe
 // A swarm resolves a service's names only once it is healthy.
 void add_own_names(const std::string& app, const std::string& name, const AppService& typed, Composition& composition) {
   Json& service = composition.document["services"][name];
-  if (!has_health_check(service) || typed.is_idle() || typed.networks.contains("host")) return;
+  if (!has_health_check(service) || typed.is_idle()) return;
   std::set<std::string> names = {name, app + "_" + name};
   if (json_text(service["healthcheck"]).find("tasks.") != std::string::npos) names.insert("tasks." + name);
   for (const Json& network : object_at(service, "networks")) {
@@ -98,9 +98,9 @@ void add_own_names(const std::string& app, const std::string& name, const AppSer
   }
 }
 
-void add_keepalive(const AppService& typed, Json& service) {
+void add_keepalive(Json& service) {
   const bool has_own = has_pair(service.value("sysctls", Json()), kKeepaliveSetting);
-  if (!has_own && !typed.networks.contains("host")) set_pair(service["sysctls"], kKeepaliveSetting, kKeepaliveSeconds);
+  if (!has_own) set_pair(service["sysctls"], kKeepaliveSetting, kKeepaliveSeconds);
 }
 
 void drop_time_zone_mounts(Json& service) {
@@ -168,8 +168,11 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
     Json& service = composition.document["services"][name];
     if (version.start_checks.contains(name) && needs_start_check(composition, name, typed))
       add_start_check(typed, version.start_checks.at(name), service);
-    add_own_names(app, name, typed, composition);
-    add_keepalive(typed, service);
+    // The host's network has no names of services, and runc refuses its settings.
+    if (!compose::is_in_host_network(composition.document, service)) {
+      add_own_names(app, name, typed, composition);
+      add_keepalive(service);
+    }
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
     if (version.first_starts.contains(name)) add_time_for_first_start(service);

@@ -215,7 +215,9 @@ class Mixer {
       if (!meaning.is_null() && !before.contains(key) && key != "default")
         mix_.composition.document["networks"].emplace(key, meaning.at(0));
     }
-    if (networks.contains("host") || before.contains("host")) return;
+    const Json& document = mix_.composition.document;
+    if (compose::is_in_host_network(document, service) || (!old.empty() && compose::is_in_host_network(document, old)))
+      return;
     for (const auto& [key, settings] : before.items()) {
       networks.emplace(key, settings);
       for (const std::string& alias : strings_at(settings, "aliases")) {

@@ -45,6 +45,8 @@ std::string refusal_of(const AppFiles& files, const ListedApp* listed) {
 TEST(ListedApps, AConfinedApplicationCannotReachItsNodeOrAnother) {
   const std::vector<std::array<const char*, 3>> cases = {
       {R"({"network_mode": "host"})", "{}", "the host network"},
+      {"{}", R"({"networks": {"a": {"external": true, "name": "host"}}})", "the host network"},
+      {"{}", R"({"networks": {"host": {"external": true, "name": "blog_default"}}})", "external"},
       {R"({"cap_add": ["SYS_ADMIN"]})", "{}", "cap_add"},
       {R"({"security_opt": ["label=disable"]})", "{}", "security_opt"},
       {R"({"security_opt": ["no-new-privileges", "label=type:spc_t"]})", "{}", "security_opt"},

@@ -124,6 +124,44 @@ TEST(Mix, AKeptServiceWithItsOwnObjectsIsNotRestarted) {
   EXPECT_EQ(seen_by(mix, "db").fingerprint, seen_by(next, "db").fingerprint);
 }
 
+// A project whose service db publishes a port, and is in one network.
+ReadVersion in_network(const std::string& key, const char* definition, const std::string& https = "") {
+  Json project = Json::parse(R"({"services": {"db": {"image": "db", "ports": ["81:81"],
+      "healthcheck": {"test": "wget http://db"}}}})");
+  if (key != "default") project["services"]["db"]["networks"].push_back(key);
+  if (!https.empty()) project["services"]["db"]["deploy"]["labels"]["terrace.https"] = https;
+  project["networks"][key] = Json::parse(definition);
+  return packaged(project, key);
+}
+
+TEST(HostNetwork, IsKnownByItsNameAndNotByItsKey) {
+  const std::tuple<const char*, const char*, bool> cases[] = {
+      {"host", R"({"external": true})", true},
+      {"hostnet", R"({"external": true, "name": "host"})", true},
+      {"hostnet", R"({"external": {"name": "host"}})", true},
+      {"default", R"({"external": true, "name": "host"})", true},
+      {"host", R"({"external": true, "name": "other"})", false},
+      {"host", "{}", false}};
+  const ReadVersion good = in_network("old", "{}");
+  for (const auto& [key, definition, is_host] : cases) {
+    SCOPED_TRACE(fmt::format("{}: {}", key, definition));
+    ReadVersion next = in_network(key, definition);
+    if (std::string_view(key) != "default") {
+      const ReadVersion mix = read_back(mixed_version("shop", good, {{"db", {&next, "db"}}}).value().version);
+      EXPECT_EQ(read_services(mix.composition).at("db").networks.contains("old"), !is_host);
+    }
+    choose_defaults(next.version, next.composition, {});
+    apply_defaults("shop", next.version, next.composition);
+    for (const char* setting : {"sysctls", "extra_hosts", "ports"})
+      EXPECT_EQ(next.composition.document["services"]["db"].value(setting, Json()).empty(), is_host) << setting;
+    const auto publish = [&] { in_network(key, definition, "a.example.com:81"); };
+    if (is_host)
+      EXPECT_THAT(publish, testing::ThrowsMessage<std::runtime_error>(testing::HasSubstr("on the host network")));
+    else
+      EXPECT_NO_THROW(publish());
+  }
+}
+
 TEST(Mix, APortOrAHostGoesBackToItsOldService) {
   const auto with_address_on = [](const char* name) {
     Json project = Json::parse(R"({"services": {"db": {"image": "db"}, "web": {"image": "web"}}})");
