@@ -57,6 +57,14 @@ class DiskScript(Script):
             self.write(f"dev/{device}.controller", start.ljust(3072, "\0") + name.ljust(1024))
         return file
 
+    def look_like_atari(self, disk) -> None:
+        """The random bytes of a new encrypted volume can pass for this table: the disk's size, and one partition."""
+        with open(disk, "r+b") as file:
+            file.seek(0x1C2)
+            file.write((1000).to_bytes(4, "big") + b"\x01GEM" + (2).to_bytes(4, "big") + (100).to_bytes(4, "big"))
+        found = subprocess.check_output(["/usr/sbin/wipefs", "--noheadings", "--output", "TYPE", disk], text=True)
+        self.assertIn("atari", found)
+
     def prepare(self):
         """Returns the label of each device, and the code of each report."""
         done = self.run_script("common/files/etc/terrace/prepare-disks", "0")
@@ -117,6 +125,24 @@ class Disks(DiskScript):
         self.write("var/lib/terrace/formatting-data", "")
         self.assertEqual(self.prepare()[0], {"xvdc": "data"})
         self.assertIsNone(self.read("var/lib/terrace/formatting-data"))
+
+    def test_an_atari_table_alone_is_no_content(self) -> None:
+        for name in "mount", "umount", "btrfs", "chmod", "chattr", "systemctl", "modprobe":
+            self.tool(name, "")
+        self.write("etc/systemd/system/opt-data.mount", "[Mount]")
+        docker, data = self.disk("xvdb"), self.disk("xvdc")
+        os.truncate(data, 128 * MIB)
+        for disk in docker, data:
+            self.look_like_atari(disk)
+        self.assertEqual(self.prepare(), ({"xvdb": "docker"}, {}))
+        self.assertIn("Type=btrfs", self.read("etc/systemd/system/opt-data.mount.d/10-btrfs.conf"))
+
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-L", "other", self.disk("xvdb")], check=True)
+        with open(data, "r+b") as file:
+            file.write(bytes(MIB))  # only a backup superblock is left
+        for disk in docker, data:
+            self.look_like_atari(disk)
+        self.assertEqual(self.prepare(), ({"xvdb": "other"}, {"docker": "disk_unusable", "data": "disk_unusable"}))
 
     def test_udev_reads_a_disk_again_until_its_label_has_a_link(self) -> None:
         def triggered() -> list[str]:
@@ -221,6 +247,10 @@ class OwnDisks(DiskScript):
         blank = self.disk("nvme2n1", "/dev/xvdc", serial="vol02")
         self.assertEqual((self.pinned(), self.prepare()[1]), ({"opt-data": self.NOTHING}, {"data": "disk_unusable"}))
         self.assertFalse(any(blank.read_bytes()))
+        self.look_like_atari(blank)
+        before = blank.read_bytes()
+        self.assertEqual(self.prepare()[1], {"data": "disk_unusable"})
+        self.assertTrue(blank.read_bytes() == before)
 
     def data_disk(self, *words: str) -> tuple[int, str]:
         done = self.run_script("common/files/etc/terrace/data-disk", *words)
