@@ -52,6 +52,7 @@ class Controls:
             "/public-dns": PUBLIC_DNS.set_records,
             "/rds-roots": self.rds_roots,
             "/maintenance-window": deferred_changes.pass_window,
+            "/optimize-storage": deferred_changes.finish_optimizations,
             "/late-answers": lambda state: setattr(self.late, "enabled", state != "off"),
             "/settle": lambda _: self.late.young.clear(),
             "/fail-launches": lambda text: setattr(self.launches, "failure", text or None),

@@ -1,9 +1,10 @@
 """RDS defers some changes of an instance to its maintenance window. A request with ApplyImmediately applies its own
-changes and all pending ones. moto applies each at once.
+changes and all pending ones. moto applies each at once. After a step of storage, RDS takes no other for six hours.
 
 https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_ModifyInstance.ApplyImmediately.html
 https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_ModifyInstance.Settings.html"""
 
+import time
 from typing import Any
 
 from moto.core import DEFAULT_ACCOUNT_ID
@@ -18,6 +19,20 @@ DEFERRED = {
     "EngineVersion": "engine_version",
     "MultiAZ": "multi_az",
 }
+OPTIMIZATION_SECONDS = 6 * 3600
+
+
+def is_optimizing(instance: Any) -> bool:
+    return time.time() < getattr(instance, "optimizes_until", 0)
+
+
+def instances() -> list[Any]:
+    return [each for backend in rds_backends[DEFAULT_ACCOUNT_ID].values() for each in backend.databases.values()]
+
+
+def finish_optimizations(_: str) -> None:
+    for instance in instances():
+        instance.optimizes_until = 0
 
 
 def apply_pending(instance: Any) -> None:
@@ -26,9 +41,9 @@ def apply_pending(instance: Any) -> None:
 
 
 def pass_window(_: str) -> None:
-    for backend in rds_backends[DEFAULT_ACCOUNT_ID].values():
-        for instance in backend.databases.values():
-            apply_pending(instance)
+    for instance in instances():
+        apply_pending(instance)
+    finish_optimizations("")
 
 
 def install() -> None:
@@ -37,8 +52,12 @@ def install() -> None:
         params = response.params
         (instance,) = response.backend.describe_db_instances(params["DBInstanceIdentifier"])
         if params.get("ApplyImmediately"):
+            size = instance.allocated_storage
             apply_pending(instance)
-            return original(response)
+            result = original(response)
+            if instance.allocated_storage != size:
+                instance.optimizes_until = time.time() + OPTIMIZATION_SECONDS
+            return result
         asked = {member: params.pop(member) for member in DEFERRED if member in params}
         result = original(response)
         pending = vars(instance).get("pending_modified_values", {}) | asked

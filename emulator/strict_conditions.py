@@ -11,6 +11,7 @@ from moto.core import DEFAULT_ACCOUNT_ID
 from moto.ec2.models.instance_types import INSTANCE_TYPES
 
 from .calls import objects
+from .deferred_changes import is_optimizing
 from .volumes import has_ended
 
 GLOBAL = ("iam", "route53", "s3")
@@ -1048,6 +1049,38 @@ def shrinks(call):
 def grows_too_little(call):
     now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
     return now and 10 * now.allocated_storage < 10 * call.asked.get("AllocatedStorage", 0) < 11 * now.allocated_storage
+
+
+def growing_database(call):
+    now = aws(call, "rds").databases.get(call.asked["DBInstanceIdentifier"])
+    return now if now and call.asked.get("AllocatedStorage", 0) > now.allocated_storage else None
+
+
+def grows_too_soon(call):
+    now = growing_database(call)
+    return now and is_optimizing(now)
+
+
+def growing_gp3(call):
+    """Returns the database if its storage stays gp3, and its engine gets IOPS of its own from 400 GiB on."""
+    now = growing_database(call)
+    is_gp3 = now and now.storage_type == call.asked.get("StorageType", "gp3") == "gp3"
+    return now if is_gp3 and now.engine in ("mariadb", "mysql", "postgres") else None
+
+
+def grows_without_iops(call):
+    now = growing_gp3(call)
+    return now and now.allocated_storage >= 400 and "Iops" not in call.asked
+
+
+def too_small_for_iops(call):
+    now = growing_gp3(call)
+    return now and call.asked["AllocatedStorage"] < 400 and "Iops" in call.asked and now.engine
+
+
+def too_few_iops(call):
+    iops = call.asked.get("Iops", 12000)
+    return growing_gp3(call) and call.asked["AllocatedStorage"] >= 400 and iops < 12000 and str(iops)
 
 
 def no_final_snapshot(call):

@@ -53,6 +53,7 @@ PROCESSES = ("Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "A
 POLICIES = (r"Default|AllocationStrategy|ClosestToNextInstanceHour|NewestInstance|OldestInstance|"
             r"OldestLaunchConfiguration|OldestLaunchTemplate|arn:.+")
 DATABASES = "rds:CreateDBInstance rds:ModifyDBInstance"
+PROVIDER_ISSUES = "https://github.com/hashicorp/terraform-provider-aws/issues/"
 
 TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("ec2:CreateSubnet", on.subnet_size, "InvalidSubnet.Range", "The CIDR '{}' is invalid.",
@@ -376,6 +377,17 @@ TABLE: tuple[tuple[str, typing.Callable, str, str, str], ...] = (
     ("rds:ModifyDBInstance", on.grows_too_little, "InvalidParameterCombination",
      "Invalid storage size for modifying the DB instance: it must grow by at least 10 percent.",
      "https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_PIOPS.ModifyingExisting.html"),
+    ("rds:ModifyDBInstance", on.grows_too_soon, "InvalidParameterCombination",
+     "You can't currently modify the storage of this DB instance because the previous storage change is being "
+     "optimized.", PROVIDER_ISSUES + "12493"),
+    ("rds:ModifyDBInstance", on.grows_without_iops, "InvalidParameterCombination",
+     "You must specify both the storage size and iops when modifying the storage size or iops on a DB instance that "
+     "has iops.", PROVIDER_ISSUES + "28589"),
+    ("rds:ModifyDBInstance", on.too_small_for_iops, "InvalidParameterCombination",
+     "You can't specify IOPS or storage throughput for engine {} and a storage size less than 400.",
+     PROVIDER_ISSUES + "28160"),
+    ("rds:ModifyDBInstance", on.too_few_iops, "InvalidParameterCombination",
+     "Invalid iops value for storage type gp3: {}", PROVIDER_ISSUES + "28382"),
     ("rds:ModifyDBSubnetGroup", on.used_subnet_left_out, "InvalidParameterValue",
      "Some of the subnets to be deleted are currently in use: {}", RDS + "API_ModifyDBSubnetGroup.html"),
     ("rds:DeleteDBInstance", on.no_final_snapshot, "InvalidParameterCombination",

@@ -134,6 +134,10 @@ class Moto:
         """RDS applies the pending changes of all instances."""
         ask(self.port, "/maintenance-window", self.host)
 
+    def optimize_storage(self):
+        """RDS takes the next step of storage, as it does some hours after the last."""
+        ask(self.port, "/optimize-storage", self.host)
+
     def refuse_load_balancers(self, on=True):
         """CreateLoadBalancer fails with OperationNotPermitted."""
         ask(self.port, f"/refuse-load-balancers?{'on' if on else 'off'}", self.host)

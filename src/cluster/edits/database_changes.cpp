@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "aws/types/rds/iops.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "cluster/wait.h"
@@ -97,6 +98,32 @@ Result<nlohmann::json> describe_database(Directory& directory, const std::string
   return list_at(found, "DBInstances").front();
 }
 
+int64_t planned_size(const plan::ResourceChange& change) {
+  return lang::number_of(change.after, "allocated_storage");
+}
+
+int64_t present_size(const plan::ResourceChange& change) {
+  return lang::number_of(change.before, "allocated_storage");
+}
+
+// `server` is what RDS says of it.
+int64_t iops_for(const nlohmann::json& server, int64_t size) {
+  nlohmann::json next = server;
+  next.update(object_at(server, "PendingModifiedValues"));
+  return aws::types::iops_to_send(
+      {text_at(next, "Engine"), text_at(next, "StorageType"), size, static_cast<int64_t>(number_at(next, "Iops"))});
+}
+
+// RDS has no code of its own for a step that comes too soon. `size` is that of all servers, or 0 if they differ.
+Error explain_refusal(const std::string& name, const aws::ApiError& refusal, int64_t size) {
+  Error error = request_failed("Adding storage to " + name, refusal);
+  if (refusal.code != "InvalidParameterCombination") return error;
+  error.detail += "\n\nThe usual cause: after a step of storage, RDS takes no other for six hours or more. ";
+  error.detail +=
+      size == 0 ? "Run the same command again later." : fmt::format("Set rds_storage_gib back to {} until then.", size);
+  return error;
+}
+
 Status<> await_storage(Directory& directory, const std::string& name, uint64_t size, ClusterLock* lock) {
   const std::string continues = "RDS goes on. Run the same command again.";
   const WaitOptions options{.max_interval = std::chrono::seconds(15),
@@ -135,10 +162,16 @@ std::string PendingChanges::text() const {
 }
 
 std::string PendingChanges::command(const std::string& region) const {
+  nlohmann::json sent = values;
+  sent.update(planned);
+  if (sent.contains("AllocatedStorage")) {
+    sent.erase("Iops");
+    if (iops != 0) sent["Iops"] = iops;
+  }
   std::string options;
   for (const DeferredSetting& each : kDeferredSettings) {
-    if (!values.contains(each.member)) continue;
-    const nlohmann::json& value = (planned.contains(each.member) ? planned : values).at(each.member);
+    if (!sent.contains(each.member)) continue;
+    const nlohmann::json& value = sent.at(each.member);
     options += value.is_boolean() ? fmt::format(" --{}{}", value.get<bool>() ? "" : "no-", each.option)
                                   : fmt::format(" --{} {}", each.option, plain_text(value));
   }
@@ -153,8 +186,9 @@ Result<std::vector<PendingChanges>> find_pending_changes(Directory& directory, c
     const nlohmann::json server = TRY(describe_database(directory, name));
     nlohmann::json values = object_at(server, "PendingModifiedValues");
     values.erase("MasterUserPassword");  // RDS applies it as soon as it can
-    if (!values.empty())
-      found.push_back({name, values, overruled_values(values, *change), text_at(server, "PreferredMaintenanceWindow")});
+    if (values.empty()) continue;
+    found.push_back({name, values, overruled_values(values, *change), text_at(server, "PreferredMaintenanceWindow"),
+                     iops_for(server, planned_size(*change))});
   }
   return found;
 }
@@ -166,13 +200,12 @@ Status<> warn_of_pending_changes(Directory& directory, const plan::Plan& plan) {
   return {};
 }
 
-Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directory, const plan::Plan& plan,
-                                                              ClusterLock* lock, Consent consent) {
-  std::vector<const plan::ResourceChange*> growing = servers_in(plan);
-  std::erase_if(growing, [](const plan::ResourceChange* each) {
-    return lang::number_of(each->after, "allocated_storage") <= lang::number_of(each->before, "allocated_storage");
-  });
-  if (growing.empty()) return growing;
+Result<StorageGrowth> grow_storage(Directory& directory, const plan::Plan& plan, ClusterLock* lock, Consent consent) {
+  const std::vector<const plan::ResourceChange*> servers = servers_in(plan);
+  std::vector<const plan::ResourceChange*> growing = servers;
+  std::erase_if(growing, [](const plan::ResourceChange* each) { return planned_size(*each) <= present_size(*each); });
+  StorageGrowth growth;
+  if (growing.empty()) return growth;
   std::map<std::string, nlohmann::json> planned;
   for (const PendingChanges& each : TRY(find_pending_changes(directory, plan))) {
     const auto is_it = [&](const auto* change) { return lang::text_of(change->before, "identifier") == each.server; };
@@ -188,21 +221,37 @@ Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directo
     if (consent.auto_approve) directory.reporter.caution(question.detail);
     TRY(lock != nullptr ? consent.ask(*lock, question) : consent.ask(directory.reporter, question));
   }
+  std::map<std::string, aws::ApiError> refused;
   for (const plan::ResourceChange* change : growing) {
     const std::string name = lang::text_of(change->before, "identifier");
-    const int64_t size = lang::number_of(change->after, "allocated_storage");
+    const int64_t size = planned_size(*change);
     TRY(directory.reporter.check_interrupt());
     nlohmann::json request = planned[name];
     request.update({{"DBInstanceIdentifier", name}, {"AllocatedStorage", size}, {"ApplyImmediately", true}});
-    // An interrupted run may have asked already, and RDS takes no request while it works.
     const nlohmann::json server = TRY(describe_database(directory, name));
+    if (const int64_t iops = iops_for(server, size); iops != 0) request["Iops"] = iops;
+    // An interrupted run may have asked already, and RDS takes no request while it works.
     if (text_at(server, "DBInstanceStatus") != "modifying" ||
-        std::cmp_not_equal(number_at(object_at(server, "PendingModifiedValues"), "AllocatedStorage"), size))
-      TRY(directory.cluster().call("Adding storage to " + name, "rds", "ModifyDBInstance", std::move(request)));
+        std::cmp_not_equal(number_at(object_at(server, "PendingModifiedValues"), "AllocatedStorage"), size)) {
+      const auto asked =
+          directory.loop.run(directory.cluster().aws().client().call("rds", "ModifyDBInstance", std::move(request)));
+      if (!asked.ok()) {
+        refused.emplace(name, asked.error());
+        continue;
+      }
+    }
     TRY(await_storage(directory, name, static_cast<uint64_t>(size), lock));
     directory.reporter.say(fmt::format("{} has {} GiB of storage now.", name, size));
+    growth.grown.push_back(change);
   }
-  return growing;
+  const int64_t size = present_size(*servers.front());
+  const auto has_size = [&](const plan::ResourceChange* each) { return present_size(*each) == size; };
+  const bool can_go_back = growth.grown.empty() && std::ranges::all_of(servers, has_size);
+  for (const auto& [name, refusal] : refused) {
+    const Error error = explain_refusal(name, refusal, can_go_back ? size : 0);
+    growth.refusals.error(error.message, error.detail);
+  }
+  return growth;
 }
 
 }  // namespace terrace::cluster

@@ -2,6 +2,7 @@
 // once.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ struct PendingChanges {
   nlohmann::json values;   // RDS's PendingModifiedValues
   nlohmann::json planned;  // the stack's values, where they differ from those
   std::string window;      // "tue:10:33-tue:11:03"
+  int64_t iops = 0;        // that RDS wants with the planned size; 0 for none
 
   // Returns whether the planned change only repeats them.
   bool covers(const plan::ResourceChange& change) const;
@@ -34,9 +36,13 @@ struct PendingChanges {
 Result<std::vector<PendingChanges>> find_pending_changes(Directory& directory, const plan::Plan& plan);
 Status<> warn_of_pending_changes(Directory& directory, const plan::Plan& plan);
 
+struct StorageGrowth {
+  std::vector<const plan::ResourceChange*> grown;
+  Diagnostics refusals;  // an error for each server that keeps its size
+};
+
 // Gives the servers the storage that the plan adds, and waits for it. RDS then applies all that is pending, so it asks
-// first if there is more. Returns the changes of the servers that have grown. `lock` may be null.
-Result<std::vector<const plan::ResourceChange*>> grow_storage(Directory& directory, const plan::Plan& plan,
-                                                              ClusterLock* lock, Consent consent);
+// first if there is more. `lock` may be null.
+Result<StorageGrowth> grow_storage(Directory& directory, const plan::Plan& plan, ClusterLock* lock, Consent consent);
 
 }  // namespace terrace::cluster

@@ -47,10 +47,16 @@ std::vector<std::string> StacksRun::waits_for(const std::string& name) const {
 Status<> StacksRun::grow_databases(ClusterLock* lock, Consent consent) {
   if (!plans().contains(kDatabaseStack) || runs_.at(kDatabaseStack)->failed) return {};
   StackRun& run = *runs_.at(kDatabaseStack);
-  for (const plan::ResourceChange* grown : TRY(grow_storage(directory_, *plan_of(kDatabaseStack), lock, consent))) {
+  const StorageGrowth growth = TRY(grow_storage(directory_, *plan_of(kDatabaseStack), lock, consent));
+  for (const plan::ResourceChange* grown : growth.grown) {
     run.changed = true;
     if (changed_attributes(grown->before, grown->after).size() == 1) ++run.updated;  // or else the rest counts it
   }
+  if (!growth.refusals.has_errors()) return {};
+  // RDS can refuse for hours, so the other stacks go on.
+  tell(kDatabaseStack, growth.refusals);
+  stop(run, "");
+  run.outcome_errors = growth.refusals;
   return {};
 }
 

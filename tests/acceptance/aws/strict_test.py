@@ -884,6 +884,17 @@ class StrictTest(unittest.TestCase):
             {"AllocatedStorage": 19},
             {"AllocatedStorage": 21},
         )
+        rds.create_db_instance(**{**right, "DBInstanceIdentifier": "large", "StorageType": "gp3"})
+        large = {"DBInstanceIdentifier": "large", "ApplyImmediately": True, "AllocatedStorage": 400, "Iops": 12000}
+        self.rejects(
+            "InvalidParameterCombination", rds.modify_db_instance, large, {"AllocatedStorage": 399}, {"Iops": 11999}
+        )
+        self.rejects("InvalidParameterCombination", rds.modify_db_instance, large, {"AllocatedStorage": 440})
+        self.moto.optimize_storage()
+        self.rejects(
+            "InvalidParameterCombination", rds.modify_db_instance, {**large, "AllocatedStorage": 440}, {"Iops": None}
+        )
+        rds.delete_db_instance(DBInstanceIdentifier="large", SkipFinalSnapshot=True)
         self.rejects(
             "InvalidParameterValue",
             rds.modify_db_subnet_group,

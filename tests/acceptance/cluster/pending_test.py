@@ -36,6 +36,10 @@ class Pending(unittest.TestCase):
         (stack,) = (each for each in status["stacks"] if each["name"] == "rds")
         return stack["status"], {each["code"]: each for each in status["health"]["problems"]}
 
+    def run_aws(self, command: str) -> None:
+        words = [sys.executable, "-m", "awscli", *shlex.split(command)[1:]]
+        subprocess.run(words, env=self.terrace.environment, check=True, stdout=subprocess.DEVNULL)
+
     def test_a_deferred_change_is_pending_until_the_window_or_the_printed_command(self) -> None:
         for name in "db.t3.small", "db.t3.medium":
             before = self.server()
@@ -47,8 +51,7 @@ class Pending(unittest.TestCase):
             if name == "db.t3.small":
                 self.moto.pass_maintenance_window()
             else:
-                command = [sys.executable, "-m", "awscli", *shlex.split(problems["database_pending"]["command"])[1:]]
-                subprocess.run(command, env=self.terrace.environment, check=True, stdout=subprocess.DEVNULL)
+                self.run_aws(problems["database_pending"]["command"])
             self.assertEqual(self.server(), (20, name))
             self.assertNotIn("database_pending", self.status()[1])
             self.terrace("plan", "-detailed-exitcode", "rds")
@@ -74,12 +77,34 @@ class Pending(unittest.TestCase):
         self.terrace(*UP)
         self.assertEqual(self.server(), (30, "db.t3.micro"))
 
+        self.moto.optimize_storage()
         self.cluster.set("rds_storage_gib", "40")
         self.assertEqual(questions.answer(self.terrace, "up rds", lambda: None), (1, True))  # nobody answers the second
         self.assertEqual(self.server(), (30, "db.t3.micro"))
         self.assertIn("db.t3.small (the server is down", " ".join(self.terrace(*UP).split()))
         self.assertEqual(self.server(), (40, "db.t3.small"))
         self.terrace("plan", "-detailed-exitcode", "rds")
+
+    def test_large_steps_have_iops_and_an_early_one_stops_no_other_stack(self) -> None:
+        self.cluster.set("rds_storage_gib", "400")
+        self.terrace(*UP)
+        self.cluster.set("rds_storage_gib", "500")
+        said = " ".join(self.terrace(*UP, "s3", expect=1).split())
+        self.assertRegex(said, "being optimized.* six hours .* Set rds_storage_gib back to 400")
+        self.terrace("plan", "-detailed-exitcode", "s3")
+
+        self.moto.optimize_storage()
+        self.terrace(*UP)
+        self.assertEqual(self.server()[0], 500)
+
+        self.moto.optimize_storage()
+        self.cluster.set("rds_storage_gib", "600")
+        rds = world.session(self.moto.endpoint)("rds")
+        (found,) = rds.describe_db_instances()["DBInstances"]
+        rds.modify_db_instance(DBInstanceIdentifier=found["DBInstanceIdentifier"], AllocatedStorage=600, Iops=15000)
+        self.run_aws(self.status()[1]["database_pending"]["command"])
+        (found,) = rds.describe_db_instances()["DBInstances"]
+        self.assertEqual((found["AllocatedStorage"], found["Iops"]), (600, 15000))
 
 
 if __name__ == "__main__":

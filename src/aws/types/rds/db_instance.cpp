@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "aws/provider/table.h"
+#include "aws/types/rds/iops.h"
 #include "aws/types/rds/rds.h"
 #include "aws/types/s3/s3.h"
 #include "base/text.h"
@@ -380,17 +381,6 @@ Task<bool> read(Context& c) {
   co_return ok;
 }
 
-// Storage of the type gp3 has IOPS of its own only from some size on; RDS refuses them below.
-bool takes_iops(const Json& attributes) {
-  if (text_at(attributes, "storage_type") != "gp3") return true;
-  std::string engine = text_at(attributes, "engine");
-  int least = engine.starts_with("db2")         ? 100
-              : engine.starts_with("oracle")    ? 200
-              : engine.starts_with("sqlserver") ? 0
-                                                : 400;  // GiB, of MariaDB, MySQL and PostgreSQL
-  return attributes["allocated_storage"] >= Json(least);
-}
-
 // Arguments that RDS takes only together: where one of them changed, all that say something are sent.
 constexpr std::initializer_list<const char*> kTogether[] = {
     {"performance_insights_enabled", "performance_insights_kms_key_id", "performance_insights_retention_period",
@@ -441,8 +431,12 @@ Json modification(Context& c) {
       c.changed("storage_type")) {
     put_if_set(params, "AllocatedStorage", c, "allocated_storage");
     put_if_set(params, "StorageType", c, "storage_type");
-    const Json& iops = c.planned["iops"];
-    if (iops.is_number() && iops != Json(0) && (c.changed("iops") || takes_iops(c.planned))) params["Iops"] = iops;
+    const auto number = [&](const char* name) { return c.planned[name].is_number() ? c.planned[name].get<int>() : 0; };
+    const int64_t iops = c.changed("iops") && number("iops") != 0
+                             ? number("iops")
+                             : iops_to_send({text_at(c.planned, "engine"), text_at(c.planned, "storage_type"),
+                                             number("allocated_storage"), number("iops")});
+    if (iops != 0) params["Iops"] = iops;
   }
   const Json& most = c.planned["max_allocated_storage"];
   if (c.changed("max_allocated_storage") && (most.is_null() || most == Json(0)))

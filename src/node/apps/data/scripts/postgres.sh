@@ -349,10 +349,10 @@ taken_bytes() {
     FROM pg_database WHERE datname = current_database()"
 }
 
-# more_storage BYTES: prints the advice for a disk that must have room for so much, and a tenth to spare.
+# more_storage BYTES: prints the advice for a disk that must have room for so much. It adds half, because RDS takes no
+# second step for hours.
 more_storage() {
-  least=$(($1 * 10 / 9 > STORAGE_BYTES * 11 / 10 ? $1 * 10 / 9 : STORAGE_BYTES * 11 / 10))
-  echo "Set rds_storage_gib = $(((least + (1 << 30) - 1) >> 30)), and run \"terrace up rds\""
+  echo "Set rds_storage_gib = $((($1 * 3 / 2 + (1 << 30) - 1) >> 30)), and run \"terrace up rds\""
 }
 
 # The present tables stay until the load commits.
@@ -416,7 +416,7 @@ server_has_room() {
 fail_load() {
   if [ -e /tmp/full ]; then
     echo "Fatal: the load was given up, because the database server's disk was nearly full." \
-      "$(more_storage $((STORAGE_BYTES * 3 / 2)))"
+      "$(more_storage $((STORAGE_BYTES * 4 / 3)))"
   else
     cat /tmp/loaded
   fi
