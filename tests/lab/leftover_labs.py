@@ -14,9 +14,10 @@ from data_labs import DataCase
 from polling import until
 
 QUICK = {"endpoint_mode": "dnsrr", "update_config": {"monitor": "5s"}}
+BOX = {"image": "box:1", "deploy": QUICK}
 # As a start script without `exec`, it ignores SIGTERM. That takes 10 of the 15 seconds that Docker has for its end.
-SERVER = {"image": "box:1", "command": ["sh", "-c", "httpd -p 80 -h /bin; while :; do sleep 9999; done"], "deploy": QUICK}
-SEED = {"image": "box:1", "command": ["sh", "-c", "echo seeded >>/data/log"], "volumes": ["data:/data"], "deploy": QUICK}
+SERVER = BOX | {"command": ["sh", "-c", "httpd -p 80 -h /bin; while :; do sleep 9999; done"]}
+SEED = BOX | {"command": ["sh", "-c", "echo seeded >>/data/log"], "volumes": ["data:/data"]}
 APPLICATIONS = 20
 
 
@@ -83,7 +84,8 @@ class LostPaths(LeftoverCase):
         return str(self.swarm.docker(node, "ps", "-qf", f"name=shop_{name}").strip())
 
     def reaches_db(self) -> bool:
-        get = f"docker exec {self.container('worker-1', 'web')} sh -c 'timeout 3 wget -qO/dev/null http://db/sh && echo yes'"
+        web = self.container("worker-1", "web")
+        get = f"docker exec {web} sh -c 'timeout 3 wget -qO/dev/null http://db/sh && echo yes'"
         return self.sh("worker-1", get, None).strip() == "yes"
 
     def endpoint_of_db(self) -> dict[str, str]:
