@@ -64,7 +64,8 @@ class RestartsOfDocker(LeftoverCase):
             self.end_docker(number)
 
         def problems() -> set[str]:
-            return {each["code"] for each in json.loads(self.terrace("status", "-json", expect=None))["problems"]}
+            status = json.loads(self.terrace("status", "-json", expect=None))
+            return {each["code"] for each in status["health"]["problems"]}
 
         # Docker has killed many of the tasks three times within 30 minutes.
         until("nothing else is wrong", lambda: problems() <= {"app_crash_loop"}, 180, lambda: str(problems()))
