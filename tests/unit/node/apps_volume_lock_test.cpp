@@ -40,6 +40,21 @@ TEST(AppsVolumeLock, IsLeftOutOnlyWhereTheFileAsksForTwoTasksOnANode) {
   EXPECT_FALSE(can_lock(with_deploy(R"({"rollback_config": {"order": "start-first"}})"), 1, 2));
 }
 
+TEST(AppsVolumeLock, DockerIgnoresANewOneThatComesWithAnotherHold) {
+  const auto held = [](int port, const char* hold, const char* image = "a", int replicas = 2) {
+    Json service = deployed("shop", "db", "shop_data", port);
+    service["Spec"]["Mode"]["Replicated"]["Replicas"] = replicas;
+    service["Spec"]["TaskTemplate"]["Placement"]["Constraints"] = Json::array({hold});
+    service["Spec"]["TaskTemplate"]["ContainerSpec"]["Image"] = image;
+    return parse_service(service);
+  };
+  EXPECT_TRUE(ignores_new_ports(held(0, "one"), held(61000, "two")));
+  EXPECT_FALSE(ignores_new_ports(held(0, "one"), held(61000, "one"))) << "it replaces the tasks itself";
+  EXPECT_FALSE(ignores_new_ports(held(0, "one"), held(61000, "two", "b"))) << "the same";
+  EXPECT_FALSE(ignores_new_ports(held(61000, "one"), held(61000, "two"))) << "the tasks have it";
+  EXPECT_FALSE(ignores_new_ports(held(0, "one", "a", 0), held(61000, "two"))) << "there are none";
+}
+
 TEST(AppsVolumeLock, AServiceKeepsItsPortAndTakesNobodyElses) {
   const int first = port_of("db", Json::array());
   EXPECT_EQ(port_of("db", Json::array({deployed("shop", "db", "shop_data", 61999)})), 61999);

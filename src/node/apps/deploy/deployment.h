@@ -112,10 +112,11 @@ class AppDeployment {
                                              std::vector<std::string> services);
   Task<Status<DeploymentError>> run_docker(std::string app, std::string folder, std::vector<std::string> services);
   Task<Status<DeploymentError>> adjust_services(std::string app, std::vector<std::string> services, Rendering rendering,
-                                                std::map<std::string, nlohmann::json> abandoned);
+                                                std::map<std::string, nlohmann::json> abandoned,
+                                                std::vector<Service> before);
   std::map<std::string, nlohmann::json> abandoned_tasks(const std::string& app) const;
   Task<Status<DeploymentError>> remove_service(Service service, std::string reason);
-  std::vector<Service> retiring_services(const std::string& app, const std::vector<std::string>& kept) const;
+  std::vector<Service> services_besides(const std::string& app, const std::vector<std::string>& kept) const;
 
   Parts parts_;
   SharedFolders shared_;

@@ -17,6 +17,7 @@
 #include "docker/placement.h"
 #include "node/apps/deploy/deployment.h"
 #include "node/apps/tasks/endings.h"
+#include "node/apps/tasks/volume_lock.h"
 #include "node/database/database_url.h"
 
 namespace terrace::node {
@@ -115,8 +116,8 @@ Task<Status<DeploymentError>> AppDeployment::create_secrets(std::string app, std
   co_return Status<DeploymentError>();
 }
 
-std::vector<Service> AppDeployment::retiring_services(const std::string& app,
-                                                      const std::vector<std::string>& kept) const {
+std::vector<Service> AppDeployment::services_besides(const std::string& app,
+                                                     const std::vector<std::string>& kept) const {
   std::vector<Service> services;
   for (const Service& service : parts_.observed.docker().services) {
     const bool is_own = service.app == app;
@@ -144,7 +145,7 @@ Task<Status<DeploymentError>> AppDeployment::free_volumes(std::string app, Compo
       needed.merge(mounts_in(app, next, services.at(name)).volumes);
   }
   bool is_open = is_still_open(parts_.observed.docker(), needed);
-  const std::vector<Service> retiring = retiring_services(app, service_names(next));
+  const std::vector<Service> retiring = services_besides(app, service_names(next));
   for (const Service& service : retiring) {
     if (!overlap(service.task.volumes, needed)) continue;
     const Status<DeploymentError> removed = co_await remove_service(service, "a new service has its volume");
@@ -167,7 +168,7 @@ Task<Status<DeploymentError>> AppDeployment::run_docker(std::string app, std::st
   arguments.emplace_back("--with-registry-auth");
   if (*detaches_) arguments.emplace_back("--detach=true");
   arguments.insert(arguments.end(), {"--compose-file", join_path(folder, "compose.json"), app});
-  std::vector<Service> retiring = retiring_services(app, services);
+  std::vector<Service> retiring = services_besides(app, services);
   while (true) {
     const Result<std::string, DockerError> ran = co_await parts_.docker.run(arguments, kDeployTimeout);
     if (ran.ok()) co_return Status<DeploymentError>();
@@ -199,10 +200,11 @@ std::map<std::string, Json> AppDeployment::abandoned_tasks(const std::string& ap
 }
 
 // Does what `docker stack deploy` cannot: adds the settings that it drops, labels the spared services, starts an
-// abandoned task that has not changed, and frees the host ports that new tasks wait for.
+// abandoned task that has not changed, gives tasks their new host ports, and frees the host ports that new tasks wait
+// for.
 Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, std::vector<std::string> services,
-                                                             Rendering rendering,
-                                                             std::map<std::string, Json> abandoned) {
+                                                             Rendering rendering, std::map<std::string, Json> abandoned,
+                                                             std::vector<Service> before) {
   std::string path = stack_path("/services", app);
   const DockerEngine::Response all = co_await parts_.docker.get(path);
   if (!all.ok()) co_return Failure{retryable(all.error().message)};
@@ -221,6 +223,8 @@ Task<Status<DeploymentError>> AppDeployment::adjust_services(std::string app, st
     if (!rendering.spared.contains(service.name) && abandoned.contains(service.name) &&
         has_members(spec, abandoned.at(service.name)))
       run_again(spec);
+    const auto earlier = std::ranges::find(before, service.id, &Service::id);
+    if (earlier != before.end() && ignores_new_ports(*earlier, service)) force_update(spec);
     if (spec == service.spec) continue;
     path = service.update_path();
     const DockerEngine::Response updated = co_await parts_.docker.post(path, std::move(spec));
@@ -245,6 +249,7 @@ Task<Status<DeploymentError>> AppDeployment::deploy_stack(std::string app, Rende
     if (written.ok()) written = parts_.files.write_atomic(join_path(folder, name), text, 0600);
   }
   std::map<std::string, Json> abandoned = abandoned_tasks(app);
+  std::vector<Service> before = services_besides(app, {});
   Status<DeploymentError> done;
   if (written.ok() && rendering.spared.size() < rendering.services.size())
     done = co_await run_docker(app, folder, services);
@@ -252,7 +257,7 @@ Task<Status<DeploymentError>> AppDeployment::deploy_stack(std::string app, Rende
   std::filesystem::remove_all(folder, error);
   if (!written.ok()) co_return Failure{retryable(written.error().message)};
   if (!done.ok()) co_return done;
-  co_return co_await adjust_services(app, services, std::move(rendering), std::move(abandoned));
+  co_return co_await adjust_services(app, services, std::move(rendering), std::move(abandoned), std::move(before));
 }
 
 Task<Status<DeploymentError>> AppDeployment::submit(std::string app, const Loaded& loaded, Rendering rendering) {

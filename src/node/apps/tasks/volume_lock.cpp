@@ -1,5 +1,6 @@
 #include "node/apps/tasks/volume_lock.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "docker/labels.h"
@@ -21,6 +22,15 @@ bool lacks_lock(const Service& service) {
   const Labels& labels = service.labels;
   return labels.contains(kDeployLabel) && !labels.contains(kLockLabel) && !labels.contains(kIdleLabel) &&
          host_ports(service).empty() && !service.task.volumes.empty();
+}
+
+bool ignores_new_ports(const Service& before, const Service& after) {
+  if (before.replicas == 0 && !before.is_global()) return false;
+  nlohmann::json old_task = before.task_template(), new_task = after.task_template();
+  if (old_task == new_task || std::ranges::includes(host_ports(before), host_ports(after))) return false;
+  old_task.erase("Placement");
+  new_task.erase("Placement");
+  return old_task == new_task;
 }
 
 std::string explain_lock(const Service& service, std::string error) {

@@ -23,6 +23,10 @@ bool is_lock(const Service& service, const ServicePort& port);
 // Returns whether an agent before 0.4.0 has deployed the service, which has data, without deciding on a lock.
 bool lacks_lock(const Service& service);
 
+// Returns whether Docker leaves the tasks of `before` running without a host port that `after` has, such as its lock.
+// It does not look at the ports if only the placement of the task has changed with them.
+bool ignores_new_ports(const Service& before, const Service& after);
+
 // Rewrites the scheduler's complaint about the lock's port, if `error` of the service has it.
 std::string explain_lock(const Service& service, std::string error);
 
