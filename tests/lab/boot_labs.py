@@ -238,7 +238,11 @@ class Faults(BootCase):
         self.deploy(volumes=["/opt/data:/data"], command=["sh", "-c", fill])
         self.until_operator_sees("disk_full")
         self.assertIn("terrace apps top", self.terrace("status", expect=None))
-        until("top shows it", lambda: re.search(r"shop +db\.1 .* [\d.]+ GiB", self.terrace("apps", "top")), 180)
+
+        def top() -> str:
+            return self.terrace("apps", "top")
+
+        until("top shows it", lambda: re.search(r"shop +db\.1 .* [\d.]+ GiB", top()), 180, top)
         self.terrace("apps", "scale", "shop", "db=0")
         self.until_no_problem()
         self.terrace("apps", "scale", "shop", "db=1")

@@ -63,6 +63,12 @@ class RestartsOfDocker(LeftoverCase):
         for number in (signal.SIGTERM, signal.SIGTERM, signal.SIGKILL) * 5:
             self.end_docker(number)
 
+        def nameless() -> str:
+            ask = "docker exec $(docker ps -qf name=${app}_web) timeout 5 wget -qO/dev/null http://db/sh 2>/dev/null"
+            return self.sh("worker-1", f"for app in {' '.join(names)}; do {ask} || echo $app; done")
+
+        until("each web finds its db", lambda: nameless() == "", 240, nameless)
+
         def problems() -> set[str]:
             status = json.loads(self.terrace("status", "-json", expect=None))
             return {each["code"] for each in status["health"]["problems"]}
@@ -106,6 +112,21 @@ class LostPaths(LeftoverCase):
         self.a_deleted_entry_is_restored()
         self.a_deleted_neighbour_is_reported_until_a_restart()
         self.a_left_interface_is_removed()
+        self.a_task_that_waits_during_a_crash_gets_its_name()
+
+    def a_task_that_waits_during_a_crash_gets_its_name(self) -> None:
+        """Docker creates the next container at once, and starts it after the delay."""
+        workers = self.swarm.nodes("worker")
+        db = on_node(workers["worker-2"]["id"])
+        db["deploy"] = db["deploy"] | {"restart_policy": {"condition": "any", "delay": "40s"}}
+        self.deploy("shop", {"web": on_node(workers["worker-1"]["id"]), "db": db})
+        self.swarm.docker("worker-2", "kill", self.container("worker-2", "db"))
+        created = "ps", "--all", "--quiet", "--filter=name=shop_db", "--filter=status=created"
+        until("the next one is created", lambda: self.swarm.docker("worker-2", *created), 30)
+        os.kill(self.swarm.process("worker-2"), signal.SIGKILL)
+        until("web reaches db", self.reaches_db, 240, self.swarm.logs)
+        print("replaced for its name:", "DNS lacks one" in self.terrace("apps", "history", "shop"))
+        until("the cluster is healthy", self.is_healthy, 120, lambda: self.terrace("status", expect=None))
 
     def a_stall_leaves_a_permanent_entry(self) -> None:
         talk = "while :; do timeout 1 wget -qO/dev/null http://$0/sh; sleep 0.1; done"

@@ -6,6 +6,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "node/apps/deploy/stuck_pulls.h"
+#include "node/apps/placement/nameless_tasks.h"
 #include "node/apps/runs/secret_users.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/public_services.h"
@@ -189,6 +190,8 @@ Task<void> Applications::change_applications(bool was_busy) {
     co_await run_stage("keeping tasks with their volumes", volumes_.reconcile(data_.held_apps()));
     co_await run_stage("rebalancing tasks", rebalancer_.reconcile());
     co_await run_stage("repairing routes", routes_.reconcile());
+    co_await run_stage("replacing tasks without a name",
+                       replace_nameless_tasks(docker_, observed_, history_, clock_.wall(), log_));
     co_await run_stage("repairing stalled updates",
                        repair_stalled_updates(docker_, observed_.docker(), clock_.wall(), log_));
   }
@@ -288,6 +291,7 @@ AppsReport Applications::report() const {
   logins_.add_to(report);
   rebalancer_.add_to(report);
   routes_.add_to(report);
+  warn_of_nameless_tasks(observed_, report);
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);

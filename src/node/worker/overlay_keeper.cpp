@@ -44,6 +44,19 @@ std::map<std::string, OverlayPeer> overlay_peers(const Json& network, const std:
   return peers;
 }
 
+// A task's container is SERVICE.SLOT.ID. Other containers have no service either, and need none.
+std::set<std::string> nameless_tasks(const Json& network, const std::string& own_node) {
+  static const RE2 kOfTask(R"(.+\.[0-9a-z]+\.([0-9a-z]{25}))");
+  std::set<std::string> ids;
+  for (const Json& endpoint : list_at(object_at(object_at(network, "Services"), ""), "Tasks")) {
+    std::string id;
+    if (text_at(object_at(endpoint, "Info"), "Host IP") == own_node &&
+        RE2::FullMatch(text_at(endpoint, "Name"), kOfTask, &id))
+      ids.insert(id);
+  }
+  return ids;
+}
+
 }  // namespace
 
 Task<void> OverlayKeeper::run() {
@@ -95,7 +108,8 @@ Task<Status<>> OverlayKeeper::remove_leftovers() {
     if (!leftovers_.has_lasted(key, kLeftoverAge, now)) continue;
     words = {"ip", "link", "delete", "dev", names[key]};
     const Result<Json> deleted = co_await call(words);
-    if (deleted.ok()) parts_.log.write(LogLevel::kInfo, "removed the interface " + names[key] + ", which Docker has left");
+    if (deleted.ok())
+      parts_.log.write(LogLevel::kInfo, "removed the interface " + names[key] + ", which Docker has left");
     if (!deleted.ok()) outcome = Failure{deleted.error()};
   }
   co_return outcome;
@@ -103,13 +117,14 @@ Task<Status<>> OverlayKeeper::remove_leftovers() {
 
 // Only a later check shows that a repair has worked.
 Task<Status<>> OverlayKeeper::check_paths(std::vector<DirectoryEntry> namespaces) {
-  std::vector<BrokenPath> paths;
+  Findings found;
   Status<> outcome;
   for (const DirectoryEntry& each : namespaces) {
-    const Result<std::vector<BrokenPath>> found = co_await broken_paths(each.name);
-    if (found.ok()) paths.insert(paths.end(), found->begin(), found->end());
-    if (!found.ok()) outcome = Failure{found.error()};
+    const Status<> checked = co_await check_network(each.name, found);
+    if (!checked.ok()) outcome = checked;
   }
+  const std::vector<BrokenPath>& paths = found.paths;
+  faults_.nameless = std::move(found.nameless);
   const Duration now = parts_.loop.clock().monotonic();
   if (paths.empty() && outcome.ok()) next_path_check_ = now + kPathCheckInterval;
   std::set<std::string> keys, unreachable;
@@ -130,17 +145,18 @@ Task<Status<>> OverlayKeeper::check_paths(std::vector<DirectoryEntry> namespaces
 }
 
 // A path has two entries: the neighbour gives an address its MAC, and the VXLAN's table gives that its node.
-Task<Result<std::vector<OverlayKeeper::BrokenPath>>> OverlayKeeper::broken_paths(std::string name) {
+Task<Status<>> OverlayKeeper::check_network(std::string name, Findings& found) {
   static const RE2 kOfNetwork("[0-9]+-([0-9a-z]+)");  // with the start of its ID
-  std::vector<BrokenPath> paths;
+  std::vector<BrokenPath>& paths = found.paths;
   std::string id;
-  if (!RE2::FullMatch(name, kOfNetwork, &id)) co_return paths;
+  if (!RE2::FullMatch(name, kOfNetwork, &id)) co_return Status<>();
   const std::string query = "/networks/" + id + "?verbose=true";
   const DockerEngine::Response network = co_await parts_.docker.get(query);
-  if (!network.ok() && network.error().status == 404) co_return paths;
+  if (!network.ok() && network.error().status == 404) co_return Status<>();
   if (!network.ok()) co_return Failure{network.error().message};
+  found.nameless.merge(nameless_tasks(*network, parts_.address));
   const std::map<std::string, OverlayPeer> peers = overlay_peers(*network, parts_.address);
-  if (peers.empty()) co_return paths;
+  if (peers.empty()) co_return Status<>();
   const std::string enter = "--net=" + docker_namespace(parts_.root, name);
   std::vector<std::string> words = {"nsenter", enter, "ip", "-json", "neighbour", "show", "nud", "permanent"};
   const Result<Json> neighbours = co_await call(words);
@@ -160,10 +176,11 @@ Task<Result<std::vector<OverlayKeeper::BrokenPath>>> OverlayKeeper::broken_paths
     if (peer.nodes.contains(nodes[mac])) continue;
     paths.push_back({address + " in the network " + text_at(*network, "Name"), peer.service, {}});
     if (mac.empty() || peer.nodes.size() > 1) continue;
-    paths.back().repair = {"nsenter", enter, "bridge", "fdb", "replace", mac, "dev", text_at(known[address], "dev"),
-                           "dst", *peer.nodes.begin(), "self", "permanent"};
+    paths.back().repair = {
+        "nsenter",           enter,  "bridge",   "fdb", "replace", mac, "dev", text_at(known[address], "dev"), "dst",
+        *peer.nodes.begin(), "self", "permanent"};
   }
-  co_return paths;
+  co_return Status<>();
 }
 
 // Returns the list that it prints, or null if it prints nothing.

@@ -3,6 +3,8 @@
 //   it can never set up that network again (moby/libnetwork#1765).
 // - A network without its permanent entry for a peer. The kernel forgets a learned one after five idle minutes
 //   (moby/moby#53663). What a packet has taught it may be outdated, so the peer's node is always taken from Docker.
+// It also reports the tasks without a name. Docker keeps a container's service only in memory until its start (create
+// in moby's cluster/executor/container/adapter.go), and forgets it in a restart.
 #pragma once
 
 #include <set>
@@ -41,10 +43,14 @@ class OverlayKeeper {
     std::string service;              // empty for an endpoint that is no task
     std::vector<std::string> repair;  // a command; empty if none is known
   };
+  struct Findings {
+    std::vector<BrokenPath> paths;
+    std::set<std::string> nameless;  // the IDs of tasks
+  };
   Task<void> pass();
   Task<Status<>> remove_leftovers();
   Task<Status<>> check_paths(std::vector<DirectoryEntry> namespaces);
-  Task<Result<std::vector<BrokenPath>>> broken_paths(std::string name);
+  Task<Status<>> check_network(std::string name, Findings& found);
   Task<Result<nlohmann::json>> call(std::vector<std::string> words);
 
   Parts parts_;

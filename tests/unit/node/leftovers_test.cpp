@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "docker/labels.h"
 #include "node/apps/placement/gossip_watch.h"
+#include "node/apps/placement/nameless_tasks.h"
 #include "node/swarm/stopped_containers.h"
 #include "node/worker/overlay_keeper.h"
 #include "support/memory_file_system.h"
@@ -71,6 +72,8 @@ struct OverlayNode final : Network, Processes {
     Json network{{"Name", "shop_default"}};
     for (const auto& [address, peer] : peers)
       network["Services"]["shop_db"]["Tasks"].push_back({{"EndpointIP", address}, {"Info", {{"Host IP", peer.node}}}});
+    for (const auto& [name, node] : without_service)
+      network["Services"][""]["Tasks"].push_back({{"Name", name}, {"Info", {{"Host IP", node}}}});
     if (request.on_body) request.on_body(network.dump());
     co_return HttpResponse{200, {}, ""};
   }
@@ -82,8 +85,9 @@ struct OverlayNode final : Network, Processes {
   void pass(int seconds) { loop.run(sleep(seconds)); }
 
   Json links = Json::array();
-  std::map<std::string, Peer> peers;  // by address
-  std::string broken;                 // a part of the commands that fail
+  std::map<std::string, Peer> peers;                   // by address
+  std::string broken;                                  // a part of the commands that fail
+  std::map<std::string, std::string> without_service;  // their nodes, by the names of containers
   bool is_stalled = false;
   unsigned index = 0;
   int repairs = 0;
@@ -118,6 +122,24 @@ TEST(OverlayKeeper, KeepsAnInterfaceThatDockerCreatesAgainAndAgain) {
     node.pass(5);
     EXPECT_EQ(node.links.size(), 1U);
   }
+}
+
+TEST(OverlayKeeper, ATaskWithoutANameIsFoundWhileItRuns) {
+  const std::string own(25, 'a'), other(25, 'b');
+  OverlayNode node;
+  node.without_service = {{"shop_db.1." + own, "here"}, {"shop_web.1." + other, "there"}, {"terrace-proxy", "here"}};
+  node.pass(31);
+  EXPECT_THAT(node.keeper.faults().nameless, ElementsAre(own));
+
+  WorkerReport report;
+  report.overlay = node.keeper.faults();
+  const WorkerReports reports = {{"i-1", parse_worker_report(to_text(report))}};
+  DockerView docker;
+  docker.services = {parse_service({{"ID", "s"}, {"Spec", {{"Name", "shop_db"}}}})};
+  docker.tasks = {{.id = own, .service_id = "s", .state = TaskState::kRunning, .desired = TaskState::kRunning}};
+  EXPECT_THAT(services_without_names(docker, reports), ElementsAre("shop_db"));
+  docker.tasks[0].desired = TaskState::kShutdown;
+  EXPECT_THAT(services_without_names(docker, reports), IsEmpty()) << "the report is older than its replacement";
 }
 
 TEST(OverlayKeeper, EachPathIsRestoredOrReported) {

@@ -154,9 +154,10 @@ void Deployer::note_networks_on_nodes(AppView& view) {
   errors_.erase(view.name);
   if (!nodes.empty() && view.services.empty() && !view.has_stopping_tasks && record != nullptr &&
       view.now - record->since >= kUsualRemovalSeconds)
-    errors_[view.name] =
-        fmt::format("Docker on {} still has a network of {}. If no other application uses it, reboot that node",
-                    fmt::join(nodes, ", "), view.name);
+    errors_[view.name] = fmt::format(
+        "Docker on {} still has a network of {}. Remove the other applications that use it. If there is none, and the "
+        "node responds, reboot it",
+        fmt::join(nodes, ", "), view.name);
 }
 
 AppView Deployer::view_of(const std::string& app, const RunBook* runs, const ProxyStates& proxies) {

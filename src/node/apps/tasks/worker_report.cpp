@@ -133,6 +133,7 @@ std::string to_text(const WorkerReport& report) {
   if (!report.first_checks.empty()) document["first_checks"] = report.first_checks;
   if (report.has_probe) document["probe"] = true;
   if (!report.overlay.unreachable.empty()) document["unreachable"] = report.overlay.unreachable;
+  if (!report.overlay.nameless.empty()) document["nameless"] = report.overlay.nameless;
   if (!report.overlay.unchecked.empty()) document["overlay_unchecked"] = report.overlay.unchecked;
   if (!report.network_owners.empty()) document["network_owners"] = report.network_owners;
   if (!report.disk.empty()) document["disk"] = report.disk;
@@ -149,6 +150,7 @@ WorkerReport parse_worker_report(const std::string& text) {
   report.closed_ports = parse_task_causes(object_at(document, "closed_ports"), kMaxReportedTasks);
   parse_starts_and_ends(document, report);
   report.overlay.unreachable = parse_names(document, "unreachable");
+  report.overlay.nameless = parse_names(document, "nameless");
   report.network_owners = parse_names(document, "network_owners");
   report.overlay.unchecked = one_line(text_at(document, "overlay_unchecked"));
   for (const Json& host : list_at(document, "unserved")) {

@@ -33,6 +33,7 @@ using VolumeInventory = std::map<std::string, NodeVolume>;  // by name
 struct OverlayFaults {
   std::set<std::string> unreachable = {};  // the services with a task to which it has no path, by their full names
   std::string unchecked = {};              // why it can't tell
+  std::set<std::string> nameless = {};     // the IDs of its own tasks that Docker's DNS lacks
   bool operator==(const OverlayFaults&) const = default;
 };
 
