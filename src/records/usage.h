@@ -12,8 +12,8 @@
 namespace terrace::inline records {
 
 struct TaskLoad {
-  std::optional<uint64_t> millicores;  // nullopt until the second measurement
-  uint64_t memory = 0;                 // in bytes, without the cache that the kernel can drop
+  std::optional<uint64_t> millicores;    // nullopt until the second measurement
+  uint64_t memory = 0;                   // in bytes, without the cache that the kernel can drop; 0 if it is unknown
   std::optional<uint64_t> written = {};  // bytes in its container, outside of volumes; nullopt until it is measured
   bool operator==(const TaskLoad&) const = default;
 };

@@ -17,17 +17,26 @@ constexpr Duration kLoadInterval = std::chrono::seconds(10);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
 
+// Returns how many tenths of Docker's disk are used, or 0 if that is unknown.
+uint64_t docker_disk_tenths(const WorkerReport& report) {
+  if (!report.node || !report.node->disks.contains("docker")) return 0;
+  const Space& space = report.node->disks.at("docker");
+  return 10 * space.used / std::max<uint64_t>(space.size, 1);
+}
+
 }  // namespace
 
 Task<void> WorkerReporter::watch_volumes() {
   while (true) {
     const Duration began = parts_.loop.clock().monotonic();
+    const uint64_t tenths = docker_disk_tenths(report_);
     co_await update_sizes();
     const Status<> measured = co_await catch_exceptions(measure_containers());
     warnings_.check("measuring the containers", measured);
-    // Docker walks through all files.
-    Duration pause = std::max(kVolumeSizeInterval, 100 * (parts_.loop.clock().monotonic() - began));
-    co_await parts_.loop.sleep(pause);
+    // Docker walks through all files, so only a disk that fills shortens the pause.
+    const Duration due = began + std::max(kVolumeSizeInterval, 100 * (parts_.loop.clock().monotonic() - began));
+    while (parts_.loop.clock().monotonic() < due && docker_disk_tenths(report_) <= tenths)
+      co_await parts_.loop.sleep(kVolumeSizeInterval);
   }
 }
 
@@ -133,13 +142,16 @@ Task<Status<>> WorkerReporter::measure_tasks() {
     path = "/containers/" + text_at(container, "Id") + "/stats?stream=false&one-shot=true";
     const DockerEngine::Response stats = co_await parts_.docker.get(path);
     const auto sample = stats.ok() ? sample_of(*stats, parts_.loop.clock().monotonic()) : std::nullopt;
-    if (!sample) continue;  // it has just ended
     const std::string task = text_at(object_at(container, "Labels"), kTaskIdLabel);
-    TaskLoad load = load_between(samples_.contains(task) ? std::optional(samples_[task]) : std::nullopt, *sample);
+    if (!sample && !layer_sizes_.contains(task)) continue;  // it has just ended, or the kernel counts no memory
+    TaskLoad load;
+    if (sample) {
+      load = load_between(samples_.contains(task) ? std::optional(samples_[task]) : std::nullopt, *sample);
+      samples[task] = *sample;
+    }
     if (layer_sizes_.contains(task)) load.written = layer_sizes_[task];
     const auto reported = report_.tasks.find(task);
     loads[task] = reported != report_.tasks.end() && is_close(reported->second, load) ? reported->second : load;
-    samples[task] = *sample;
   }
   samples_ = std::move(samples);
   report_.tasks = std::move(loads);

@@ -30,7 +30,8 @@ std::string tasks_table(const Usage& usage, int64_t now, bool color) {
       {"APP", "TASK", "NODE", "STATE", "CPU", "MEMORY", "LIMIT", "WRITTEN", "RESTARTS", "AGE"}};
   for (const TaskUsage& each : usage.tasks) {
     rows.push_back({each.app, each.task, each.instance.empty() ? "-" : each.instance, each.state,
-                    each.load ? cpu_text(*each.load) : "-", each.load ? cluster::size_text(each.load->memory) : "-",
+                    each.load ? cpu_text(*each.load) : "-",
+                    each.load && each.load->memory > 0 ? cluster::size_text(each.load->memory) : "-",
                     each.memory_limit == 0 ? "none" : cluster::size_text(each.memory_limit),
                     each.load && each.load->written ? cluster::size_text(*each.load->written) : "-",
                     std::to_string(each.restarts), age_text(each.since, now)});
