@@ -166,6 +166,9 @@ def everyday_commands(ways: list[Way], apps: int) -> None:
         way.deploy("one", small_app("one"))
     for title, work in commands.items():
         compare(title, apps, [statistics.median(seconds_of(work, way, n) for n in range(ROUNDS)) for way in ways])
+    pairs = [[seconds_of(command(f"apps {verb} {{app}}", verb), way, 0) for verb in ("stop", "start")] for way in ways]
+    for verb, times in zip(("stop", "start"), zip(*pairs, strict=True), strict=True):
+        compare(verb, apps, list(times))
     if apps == 1:
         compare("run, 500 MB", apps, [seconds_of(output(500), way, 0) for way in ways])
     compare("remove", apps, [seconds_of(way.remove, "one") for way in ways])

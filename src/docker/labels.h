@@ -25,6 +25,9 @@ inline constexpr const char* kLoginLabel = "terrace.login";              // the 
 inline constexpr const char* kRegistryErrorLabel = "terrace.registry-error";
 // The replicas that a service had before a restore or a move stopped it. A deploy removes the label.
 inline constexpr const char* kStoppedLabel = "terrace.stopped";
+// Marks a service that an operator has stopped. A global one also gets the constraint, which no node meets.
+inline constexpr const char* kOffLabel = "terrace.off";
+inline constexpr const char* kOffConstraint = "node.labels.terrace.off == true";
 // The replicas that a service had before rebalancing began to move a task. A deploy removes the label.
 inline constexpr const char* kMovingLabel = "terrace.moving";
 // Marks a migration or a scheduled service. It has no replica in Docker, and is the pattern of its runs.

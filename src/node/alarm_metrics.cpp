@@ -58,8 +58,12 @@ AlarmSample sample_for_alarms(const AlarmFacts& facts, const std::set<std::strin
     return app.is_degraded() || app.has_warnings() || app.is_overdue(facts.now);
   });
   // Only while it is on: each metric is charged by the hour.
-  if (std::ranges::any_of(facts.apps->applications, [](const AppReport& app) { return app.maintenance.has_value(); }))
-    metrics["Maintenance"] = 1;
+  const auto answers_503 = [](const AppReport& app) {
+    return app.maintenance || std::ranges::any_of(app.services, [&](const ServiceView& each) {
+             return !each.hosts.empty() && app.stopped.contains(each.name);
+           });
+  };
+  if (std::ranges::any_of(facts.apps->applications, answers_503)) metrics["Maintenance"] = 1;
   if (facts.apps->data) metrics["Degraded"] += std::ssize(facts.apps->data->problems);
   sample.failures = recent_failures(*facts.apps, facts.now);
   metrics["Failures"] = std::ranges::count_if(sample.failures, [&](const auto& each) { return !sent.contains(each); });

@@ -31,6 +31,14 @@ void apply_version(DesiredApp& desired, const std::string& request, const NewVer
   if (!version.empty_volumes.empty()) desired.empty_volumes = {request, version.empty_volumes};
 }
 
+void apply_stop(StoppedServices& stopped, const StopOrStart& change) {
+  if (change.services.empty()) stopped = {.is_all = change.stops};
+  for (const std::string& service : change.services) {
+    stopped.names.erase(service);
+    if (change.stops != stopped.is_all) stopped.names.insert(service);
+  }
+}
+
 // A change that keeps the version also completes the request before it, unless that has ended.
 void join_earlier(DesiredApp& desired, bool has_ended, const AppChange& change) {
   std::set<std::string> earlier = change.joined;
@@ -46,6 +54,7 @@ DesiredApp applied(DesiredApp desired, bool has_ended, const AppChange& change) 
   if (desired.is_removed) {
     desired.scales.clear();
     desired.maintenance.reset();
+    desired.stopped = {};
   }
   desired.is_removed = change.removes;
   desired.unlists = false;
@@ -53,7 +62,9 @@ DesiredApp applied(DesiredApp desired, bool has_ended, const AppChange& change) 
   for (const auto& [service, count] : change.scales) desired.scales[service] = count;
   for (const std::string& service : change.unscaled) desired.scales.erase(service);
   for (const auto& [service, mark] : change.restarts) desired.restarts[service] = mark;
+  if (change.stop) apply_stop(desired.stopped, *change.stop);
   if (const std::optional<NewSecrets>& secrets = change.secrets) {
+    desired.staged.release(change.change.id, secrets->values);
     const bool is_copied = desired.version == secrets->from && desired.secrets.empty();
     if (is_copied) desired.version = secrets->to;
     for (const auto& [key, value] : is_copied ? SecretVersions() : secrets->values) desired.secrets[key] = value;
@@ -81,6 +92,8 @@ DesiredApp state_before(const DesiredApp& next, const DesiredApp& known, const L
   before.looks_up = false;
   before.job = next.job;
   before.maintenance = next.maintenance;
+  before.stopped = next.stopped;
+  before.staged = next.staged;
   return before;
 }
 
@@ -174,7 +187,8 @@ void note_outcome(AppChanges& changes, const LastRollout& last) {
   DesiredApp& desired = changes.accepted;
   if (last.request != desired.request) return;
   changes.has_ended = has_ended(last.phase);
-  if (last.phase == AppPhase::kRunning || last.phase == AppPhase::kRolledBack) desired.migrates = false;
+  const bool has_migrated = last.phase == AppPhase::kRunning && !desired.stopped.is_whole();  // or else its start does
+  if (has_migrated || last.phase == AppPhase::kRolledBack) desired.migrates = false;
   if (last.phase != AppPhase::kRolledBack) return;
   desired.version = last.target.version;
   desired.scales = last.target.scales;
@@ -219,6 +233,11 @@ void describe(Fields& fields, NewSecrets& secrets) {
   fields.required("to", secrets.to);
 }
 
+void describe(Fields& fields, StopOrStart& stop) {
+  fields.required("stops", stop.stops);
+  fields.optional("services", stop.services);
+}
+
 void describe(Fields& fields, AppChange& change) {
   fields.required("change", change.change);
   fields.required("sent", change.sent);
@@ -230,6 +249,7 @@ void describe(Fields& fields, AppChange& change) {
   fields.optional("remove", change.removes);
   fields.optional("repository", change.repository);
   fields.optional("joined", change.joined);
+  fields.optional("stop", change.stop);
 }
 
 void describe(Fields& fields, DroppedChange& dropped) {

@@ -38,7 +38,13 @@ struct NewSecrets {
   bool operator==(const NewSecrets&) const = default;
 };
 
-// A deploy, rollback, scale, restart, new secret or removal. It names only what it changes.
+struct StopOrStart {
+  bool stops = false;
+  std::set<std::string> services = {};  // empty for the whole application
+  bool operator==(const StopOrStart&) const = default;
+};
+
+// A deploy, rollback, scale, restart, stop, start, new secret or removal. It names only what it changes.
 struct AppChange {
   Change change = {};
   int64_t sent = 0;  // milliseconds since 1970
@@ -50,6 +56,7 @@ struct AppChange {
   bool removes = false;
   std::optional<std::string> repository = {};  // as in DesiredApp; nullopt keeps it
   std::set<std::string> joined = {};           // the requests that 0.4.0 has made part of this one
+  std::optional<StopOrStart> stop = {};
   bool operator==(const AppChange&) const = default;
 
   bool keeps_version() const { return !version && !removes; }

@@ -59,6 +59,24 @@ SecretVersions AppRecord::secrets_in_use() const {
   return used;
 }
 
+SecretVersions StagedSecrets::in_effect(SecretVersions current) const {
+  for (const auto& [key, version] : earlier) {
+    if (current.erase(key) > 0 && !version.empty()) current[key] = version;
+  }
+  return current;
+}
+
+void StagedSecrets::release(const std::string& id, const SecretVersions& values) {
+  for (const auto& [key, version] : values) {
+    if (earlier.erase(key) > 0 && id != change) earlier[key] = version;
+  }
+}
+
+void describe(Fields& fields, StoppedServices& stopped) {
+  fields.optional("all", stopped.is_all);
+  fields.optional(stopped.is_all ? "except" : "services", stopped.names);
+}
+
 void describe(Fields& fields, ImageCheck& check) {
   fields.required("exists", check.exists);
   fields.optional("interval_ms", check.interval_ms);
@@ -142,6 +160,11 @@ void describe(Fields& fields, DesiredApp& desired) {
   fields.optional("secrets", desired.secrets);
   fields.optional("pull", desired.pull);
   fields.optional("removed_version", desired.removed_version);
+  if (fields.is_reading() || !desired.stopped.is_none()) fields.always("stopped", desired.stopped);
+  fields.group("staged", !desired.staged.change.empty(), [&](Fields& staged) {
+    staged.required("change", desired.staged.change);
+    staged.always("earlier", desired.staged.earlier);
+  });
 }
 
 void describe(Fields& fields, DoneService& service) {
@@ -189,6 +212,7 @@ void describe(Fields& fields, AppRecord& record) {
   fields.optional("changed", record.changed);
   fields.optional("done", record.done);
   fields.optional("hosts", record.hosts);
+  if (fields.is_reading() || !record.stopped.is_none()) fields.always("stopped", record.stopped);
   describe_part(fields, record);
   describe_waits(fields, record);
 }

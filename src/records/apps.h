@@ -83,6 +83,33 @@ struct AppTarget {
   bool operator==(const AppTarget&) const = default;
 };
 
+// In AppsReport::features, if the swarm leader knows StoppedServices, StagedSecrets and DataJobKind::kPurge.
+inline constexpr const char* kStopFeature = "stop";
+
+// The services that have no tasks and no scheduled runs until they are started. No rollback changes that.
+struct StoppedServices {
+  bool is_all = false;               // also those of later versions
+  std::set<std::string> names = {};  // with `is_all`, the exceptions
+  bool operator==(const StoppedServices&) const = default;
+
+  bool contains(const std::string& service) const { return is_all != names.contains(service); }
+  bool is_whole() const { return is_all && names.empty(); }
+  bool is_none() const { return !is_all && names.empty(); }
+};
+
+// SSM writes one parameter at a time. So several secrets keep their earlier versions until one change releases them
+// all.
+struct StagedSecrets {
+  std::string change = {};      // the ID of the last one that has staged any. It stays after its release
+  SecretVersions earlier = {};  // empty for a secret that was not set
+  bool operator==(const StagedSecrets&) const = default;
+
+  // Returns the versions that a rollout may use, in place of the current ones.
+  SecretVersions in_effect(SecretVersions current) const;
+  // If a later change has staged them again, `values` are in effect until its own release.
+  void release(const std::string& id, const SecretVersions& values);
+};
+
 // The volumes that a request may create empty, although terrace knows of their data.
 struct EmptyVolumes {
   std::string request;  // later requests keep this, but it does not apply to them
@@ -140,6 +167,8 @@ struct DesiredApp {
   SecretVersions secrets = {};                // the swarm leader first replaces `version` by one that holds these
   std::string pull = {};                      // of the look-up: the pull_policy of all services; may be empty
   std::string removed_version = {};           // of the look-up: the last one, if the application was removed
+  StoppedServices stopped = {};
+  StagedSecrets staged = {};  // it changes without a new request
 
   AppTarget target() const { return {version, scales, restarts}; }
   bool needs_look_up() const { return looks_up || !secrets.empty(); }
@@ -213,6 +242,7 @@ struct AppRecord {
   std::optional<std::set<std::string>> kept = {};
   std::set<std::string> reverted = {};  // the services with a volume that it gives an older image
   std::set<std::string> hosts = {};     // its public names, for a swarm that has lost its services
+  StoppedServices stopped = {};         // last submitted to Docker
 
   bool is_partial() const { return stage != AppStage::kWhole || is_wave; }
   SecretVersions secrets_in_use() const;
@@ -229,6 +259,7 @@ struct Notification {
 void describe(Fields& fields, ImageCheck& check);
 void describe(Fields& fields, AppVersion& version);
 void describe(Fields& fields, ProjectOrigin& origin);
+void describe(Fields& fields, StoppedServices& stopped);
 void describe(Fields& fields, DesiredApp& desired);
 void describe(Fields& fields, Awaited& awaited);
 void describe(Fields& fields, AppRecord& record);

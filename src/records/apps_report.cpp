@@ -11,8 +11,9 @@ namespace terrace::inline records {
 namespace {
 
 constexpr Duration kLongestRollout = std::chrono::minutes(15);  // the leader gives one up after ten
-constexpr std::array kServicePhases = {"starting", "running", "done", "failed", "idle"};
-constexpr std::array kAppStates = {"running", "deploying", "failed", "rolled back", "degraded", "removing", "unknown"};
+constexpr std::array kServicePhases = {"starting", "running", "done", "failed", "idle", "stopped"};
+constexpr std::array kAppStates = {"running",  "deploying", "failed",  "rolled back",
+                                   "degraded", "removing",  "stopped", "unknown"};
 constexpr std::array kProblemKinds = {"failure", "notice", "node_down", "volume_loss", "unreadable", "failed_rotation"};
 
 // The leader of 0.4.0 reports its problems only as sentences.
@@ -179,6 +180,7 @@ void describe(Fields& fields, AppReport& app) {
   fields.optional("waiting", app.waiting);
   fields.optional("stopping", app.stopping);
   describe_stop(fields, app);
+  if (fields.is_reading() || !app.stopped.is_none()) fields.always("stopped_services", app.stopped);
   fields.optional("rejected_secrets", app.rejected_secrets);
   fields.optional("lost_listing", app.has_lost_listing);
   fields.optional("restarts", app.restarts);

@@ -22,14 +22,15 @@ inline constexpr Duration kRunTimeout = std::chrono::hours(1);  // unless the se
 enum class ServicePhase : uint8_t {
   kStarting,
   kRunning,
-  kDone,    // a job or a one-off service has completed
-  kFailed,  // Docker aborted the update, or will not start a task again
-  kIdle,    // a migration or a scheduled service: only its runs have tasks
+  kDone,     // a job or a one-off service has completed
+  kFailed,   // Docker aborted the update, or will not start a task again
+  kIdle,     // a migration or a scheduled service: only its runs have tasks
+  kStopped,  // by an operator
 };
 std::string to_string(ServicePhase phase);
 
 // kUnknown stands for the states of later versions.
-enum class AppState : uint8_t { kRunning, kDeploying, kFailed, kRolledBack, kDegraded, kRemoving, kUnknown };
+enum class AppState : uint8_t { kRunning, kDeploying, kFailed, kRolledBack, kDegraded, kRemoving, kStopped, kUnknown };
 std::string to_string(AppState state);
 
 // A task is named as its container is, but without the application: SERVICE.SLOT.ID, or SERVICE.NODE.ID if it is
@@ -85,6 +86,7 @@ struct ServiceView {
   std::optional<Duration> tried = {};  // when a container has begun that does not run yet; 0 if one has exited
   Duration watched_until{0};           // a deploy that has changed it can't succeed earlier
   uint64_t retries = 0;                // of a migration
+  bool finishes = false;               // it is one of services_that_finish()
   bool operator==(const ServiceView&) const = default;
 };
 
@@ -149,6 +151,7 @@ struct AppReport {
   std::set<std::string> kept_services = {};    // that the rollback has left on their new definition
   std::set<std::string> cut_off_volumes = {};  // whose first start was cut off
   std::vector<StoppingTask> stopping = {};
+  StoppedServices stopped = {};  // by an operator
 
   // These two count tasks, without those of the services that are done.
   uint64_t running() const;

@@ -9,10 +9,10 @@ namespace terrace::inline records {
 namespace {
 
 constexpr std::array kDataSteps = {
-    "prepare", "create",  "hold",       "stop",        "record", "switch",     "release", "start",    "redeploy",
-    "remove",  "expire",  "open-trial", "close-trial", "pull",   "claim",      "connect", "dump",     "save-dump",
-    "warm-up", "save",    "copy-out",   "copy-in",     "fetch",  "fetch-dump", "load",    "end-load", "trial",
-    "swap",    "discard", "erase",      "check",       "forget", "other"};
+    "prepare",   "create",  "hold",       "stop",        "record",  "switch", "release",    "start",   "redeploy",
+    "remove",    "expire",  "open-trial", "close-trial", "drop",    "pull",   "claim",      "connect", "dump",
+    "save-dump", "warm-up", "save",       "copy-out",    "copy-in", "fetch",  "fetch-dump", "load",    "end-load",
+    "trial",     "swap",    "discard",    "erase",       "check",   "forget", "other"};
 static_assert(kDataSteps.size() == DataStep::kOther + 1);
 
 }  // namespace
@@ -120,6 +120,7 @@ void describe(Fields& fields, BackupState& state) {
   fields.always("prune", state.prune);
   fields.optional("partial", state.is_partial);
   fields.optional("dead_runs", state.dead_runs);
+  fields.optional("dropped", state.is_dropped);
   if (fields.is_reading() || state.restores != RestoreHistory()) fields.always("restores", state.restores);
 }
 

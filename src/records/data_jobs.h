@@ -55,9 +55,9 @@ struct DataRequest {
   // These two are what the operator's question has listed. Jobs stored before 0.4.0 may lack them.
   std::set<std::string> instances = {};                  // a deletion: whose copies
   std::optional<std::vector<RestoredCopy>> copies = {};  // a restore
-  RestoreScope scope = {};                               // `source` and `copies` have nothing else
-  std::optional<ImportedData> imported = {};             // then `source` is no backup
-  int64_t sent = 0;                                      // `time` in milliseconds
+  RestoreScope scope = {};                    // `source` and `copies` have nothing else. A purge deletes `only`
+  std::optional<ImportedData> imported = {};  // then `source` is no backup
+  int64_t sent = 0;                           // `time` in milliseconds
   bool operator==(const DataRequest&) const = default;
 };
 
@@ -77,6 +77,7 @@ struct DataStep {
     kExpire,      // deletes the objects of doomed backups
     kOpenTrial,   // creates the scratch database of a trial restore, and its login
     kCloseTrial,  // drops both
+    kDrop,        // deletes the application's database, its logins and its URL
     // Each of these is a run on the node that has `place`.
     kPull,
     kClaim,    // fails if the volumes have files
@@ -172,6 +173,7 @@ struct BackupState {
   bool is_partial = false;             // the last backup job has saved some parts, but not all
   std::vector<std::string> dead_runs;  // the last ones that were seen to fail; their locks in restic are stale
   RestoreHistory restores;
+  bool is_dropped = false;  // its database. The next deploy gets a new one
   bool operator==(const BackupState&) const = default;
 };
 

@@ -8,7 +8,8 @@ namespace terrace::inline records {
 
 namespace {
 
-constexpr std::array kDataJobKinds = {"backup", "restore", "move", "delete", "check", "prune", "erase", "other"};
+constexpr std::array kDataJobKinds = {"backup", "restore", "move",        "delete", "check",
+                                      "prune",  "erase",   "delete-data", "other"};
 constexpr std::array kDataJobStates = {"active", "succeeded", "failed"};
 
 }  // namespace

@@ -14,7 +14,8 @@
 namespace terrace::inline records {
 
 // kErase deletes single copies of a volume. Before 0.4.0, a kDelete could only delete all.
-enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kErase, kOther };
+// kPurge takes a last backup of a removed application, and then deletes its data.
+enum class DataJobKind : uint8_t { kBackup, kRestore, kMove, kDelete, kCheck, kPrune, kErase, kPurge, kOther };
 enum class DataJobState : uint8_t { kActive, kSucceeded, kFailed };
 
 std::string to_string(DataJobKind kind);  // "backup"

@@ -25,8 +25,10 @@ int64_t sending_time(int64_t milliseconds, int64_t seconds) {
 
 std::string PendingRequest::title() const {
   static const std::map<std::string, std::string> kNouns = {
-      {"remove", "removal"},         {"delete", "deletion"}, {"erase", "deletion"},          {"other", "job"},
-      {"schedule", "scheduled run"}, {"prune", "pruning"},   {"secret", "change of secrets"}};
+      {"remove", "removal"},           {"delete", "deletion"},
+      {"erase", "deletion"},           {"other", "job"},
+      {"schedule", "scheduled run"},   {"prune", "pruning"},
+      {"secret", "change of secrets"}, {"delete-data", "deletion of data"}};
   return fmt::format("the {} {}{}", kNouns.contains(kind) ? kNouns.at(kind) : kind, id,
                      subject.empty() ? "" : " (" + subject + ")");
 }
@@ -42,7 +44,8 @@ std::string short_request_id(const std::string& request) {
 // A deploy role writes its requests itself, so no text is trusted to be short.
 PendingRequest pending_change(const std::string& app, const AppChange& change) {
   const std::string& action = change.change.action;
-  const bool has_detail = action == "scale" || action == "restart" || action == "secret";
+  const bool has_detail =
+      action == "scale" || action == "restart" || action == "secret" || action == "stop" || action == "start";
   return {app,
           short_request_id(change.change.id),
           PendingRequest::kChange,

@@ -7,12 +7,12 @@ endif()
 # label "manual".
 set(ci_classes RealApplication BrokenDeploys Redeploys DebiansVersions PublicDeploys KeepingVersions Disturbed Silence
   KeepingData PublicRolls FromTheLastRelease Installed Confined ComingBack Operating BadUpdate FedoraShape SmallNodes
-  Cloned FromSource ComposeUp Endings Cancelling Surviving Drill OrdinaryFiles)
+  Cloned FromSource ComposeUp Endings Cancelling Surviving Drill OrdinaryFiles Weekly)
 # `check` runs this one.
 set(quick_class Cloned)
 # These take the longest, and start first.
 set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repairing FromAnOlderEtcd FromTheLastRelease
-  Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys PublicRolls Drill)
+  Silence UnderWrites BadDays Upkeep BadUpdate MendedUpdate StuckUpdate BrokenDeploys PublicRolls Drill Weekly)
 # These start last, so that no long case runs alone at the end.
 set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).

@@ -25,7 +25,7 @@ locals {
       {
         Sid      = "StoreDatabaseUrls"
         Effect   = "Allow"
-        Action   = ["ssm:AddTagsToResource", "ssm:PutParameter"]
+        Action   = ["ssm:AddTagsToResource", "ssm:DeleteParameter", "ssm:PutParameter"]
         Resource = [for name in local.with_database : "arn:${local.partition}:ssm:*:*:parameter/${var.cluster_name}/apps/secrets/${name}/database_url"]
       },
     ] : statement if length(local.with_database) > 0
@@ -41,7 +41,7 @@ locals {
 
   # The policies of the stacks iam, applications and alarms, without the ARNs of StoreDatabaseUrls.
   etcd_policies_length = sum([
-    5347 + 35 * length(var.cluster_name) + 18 * length(var.region) + 38 * local.partition_length,
+    5369 + 35 * length(var.cluster_name) + 18 * length(var.region) + 38 * local.partition_length,
     length(var.alarm_emails) > 0 ? 172 : 0,
     var.backups == null ? 0 : 703 + 6 * length(var.cluster_name) + 2 * length(var.region) + 6 * local.partition_length,
   ])

@@ -48,7 +48,8 @@ resource "aws_cloudwatch_metric_alarm" "errors" {
     return_data = true
   }
 
-  # The load balancer can't tell a maintenance page from an error. The agent sends 1 while an application has one.
+  # The load balancer can't tell a maintenance page from an error. The agent sends 1 while an application has one,
+  # or has a public service that is stopped.
   metric_query {
     id = "maintenance"
 

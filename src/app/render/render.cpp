@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "app/missing_secrets.h"
 #include "app/render/api_settings.h"
 #include "app/render/listing.h"
 #include "app/versions/pairs.h"
@@ -151,14 +152,13 @@ Rendering rendered(const std::string& app, const std::string& version, Compositi
     document["configs"][key]["file"] = "./" + file;
     rendering.configs[file] = text;
   }
+  if (std::optional<AppProblem> missing = missing_secrets(app, parameters_of(composition), secret_versions))
+    throw AppProblem(std::move(*missing));
   for (const auto& [key, secret] : composition.secrets) {
-    const auto secret_version = secret_versions.find(secret.parameter);
-    if (secret_version == secret_versions.end())
-      throw AppProblem{fmt::format("{} has no secret {}", app, secret.parameter),
-                       fmt::format("Set it with \"terrace apps secret set {} {}\".", app, secret.parameter)};
-    const std::string name = name_in_docker(app, key, secret_version->second + secret.part);
+    const std::string& secret_version = secret_versions.at(secret.parameter);
+    const std::string name = name_in_docker(app, key, secret_version + secret.part);
     document["secrets"][key] = Json{{"external", true}, {"name", name}};
-    rendering.secrets.push_back({name, secret.parameter, secret_version->second, secret.template_driver, secret.part});
+    rendering.secrets.push_back({name, secret.parameter, secret_version, secret.template_driver, secret.part});
   }
   for (const auto& [name, service] : as_written.items())
     rendering.fingerprints[name] = fingerprint(document, name, service);

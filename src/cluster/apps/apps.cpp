@@ -87,6 +87,11 @@ AppChanges as_reported(AppChanges changes, const AppReport* app) {
   return caught_up(std::move(changes), reported_rollout(app));
 }
 
+Status<> require_feature(const AppsReport& report, const char* feature, const std::string& ability) {
+  if (report.time.empty() || report.features.contains(feature)) return {};
+  return refuse("The cluster's agents can't " + ability, "Nothing was changed. Finish the upgrade, and try again.");
+}
+
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service) {
   const auto found = std::ranges::find(app.services, service, &ServiceView::name);
   if (found == app.services.end()) return unknown_service(app.name, service);
@@ -284,7 +289,8 @@ Result<AppChanges> Apps::read_changes(const std::string& app, StoredObject* obje
                         .version = running->version,
                         .scales = running->scales,
                         .who = running->who,
-                        .restarts = running->restarts};
+                        .restarts = running->restarts,
+                        .stopped = running->stopped};
     if (running->maintenance) changes.accepted.maintenance = Maintenance{true, "", *running->maintenance};
   }
   if (!std::exchange(has_made_up_, true))

@@ -39,6 +39,8 @@ app::TakenAddresses taken_addresses(const Values& values);
 const AppReport* find_app(const AppsReport& report, const std::string& app);
 // Returns the changes of an application, sorted by what the report says of its last rollout.
 AppChanges as_reported(AppChanges changes, const AppReport* app);
+// Fails if the swarm leader has reported, and lacks the feature. `ability` completes "The cluster's agents can't".
+Status<> require_feature(const AppsReport& report, const char* feature, const std::string& ability);
 Result<const ServiceView*> find_service(const AppReport& app, const std::string& service);
 // Returns the warnings about files in the images' own volumes, which no deploy or backup keeps.
 std::vector<std::string> image_volume_warnings(const AppsReport& report, const std::string& app);

@@ -82,6 +82,9 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
                                                      const std::optional<std::string>& name) {
   if (name) {
     const ServiceView& service = *TRY(find_service(app, *name));
+    if (app.stopped.contains(*name))
+      return refuse(fmt::format("{} of {} is stopped", *name, app.name),
+                    fmt::format("To start it, run \"terrace apps start {} {}\".", app.name, *name));
     if (keeps_running(service) || service.phase == ServicePhase::kDone) return std::vector{*name};
     return refuse(
         fmt::format("{} of {} has no task to restart", *name, app.name),
@@ -103,6 +106,8 @@ Result<std::vector<std::string>> services_to_restart(Reporter& reporter, const A
                       each.name, app.name));
   }
   if (!names.empty()) return names;
+  if (app.state == AppState::kStopped)
+    return refuse(app.name + " is stopped", fmt::format("To start it, run \"terrace apps start {}\".", app.name));
   return refuse("No service of " + app.name + " was restarted",
                 fmt::format("\"terrace apps status {}\" lists its services.", app.name));
 }
@@ -231,7 +236,32 @@ Result<AppRequest> restart(Apps& apps, const std::string& app, const std::option
   AppChange change;
   for (const std::string& name : names) change.restarts[name] = restart.id.substr(0, 8);
   const std::string id = TRY(apps.send_change(app, restart, unless_removed(app, change)));
-  return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), "", "restart"};
+  return AppRequest{app, id, fmt::format("Restarting {} of {}", joined(names), app), {}, "restart"};
+}
+
+Result<AppRequest> stop_or_start(Apps& apps, const std::string& app, const StopOrStart& change) {
+  const AppsReport all = TRY(apps.report());
+  const AppReport report = TRY(apps.report_of(all, app));
+  TRY(require_feature(all, kStopFeature, "stop and start services"));
+  TRY(check_not_half_restored(all, app, change.stops ? "change it" : "start it"));
+  const std::string verb = change.stops ? "stop" : "start";
+  for (const std::string& name : change.services) {
+    // A later version may lack a service that is still listed as stopped.
+    if (!change.stops && !report.stopped.is_all && report.stopped.contains(name)) continue;
+    const ServiceView& service = *TRY(find_service(report, name));
+    if (service.phase == ServicePhase::kIdle && service.schedule.empty())
+      return refuse(fmt::format("{} of {} is a migration", name, app),
+                    fmt::format("It runs only in a deploy, so there is nothing to {}. Leave it out.", verb));
+  }
+  const std::string names = joined({change.services.begin(), change.services.end()});
+  const std::string id =
+      TRY(apps.send_change(app, apps.new_change(verb, names), unless_removed(app, {.stop = change})));
+  return AppRequest{
+      app,
+      id,
+      fmt::format("{} {}{}", change.stops ? "Stopping" : "Starting", names.empty() ? "" : names + " of ", app),
+      {},
+      verb};
 }
 
 Result<AppRequest> remove_app(Apps& apps, const std::string& app, Consent consent) {

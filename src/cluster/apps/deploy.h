@@ -1,4 +1,5 @@
-// Deploys, rolls back, scales, restarts and removes an application. Each stores a request for the swarm leader.
+// Deploys, rolls back, scales, restarts, stops, starts and removes an application. Each stores a request for the swarm
+// leader.
 #pragma once
 
 #include <map>
@@ -12,9 +13,9 @@ namespace terrace::cluster {
 struct AppRequest {
   std::string app;
   std::string id;
-  std::string heading = {};  // says what has begun
-  std::string secret = {};   // the key whose new value it deploys
-  std::string verb = {};     // "scale" or "restart", for a request that keeps the version
+  std::string heading = {};            // says what has begun
+  std::set<std::string> secrets = {};  // the keys whose new values it deploys
+  std::string verb = {};               // "scale", "restart", "stop" or "start", for a request that keeps the version
 };
 
 // Fails early for a request that the swarm leader would refuse after a failed restore. `harm` says what the command
@@ -33,6 +34,8 @@ Result<AppRequest> scale(Apps& apps, const std::string& app, const ScaleChanges&
 
 // Without a `service`, restarts those that keep running and have no local volume.
 Result<AppRequest> restart(Apps& apps, const std::string& app, const std::optional<std::string>& service);
+
+Result<AppRequest> stop_or_start(Apps& apps, const std::string& app, const StopOrStart& change);
 
 Result<AppRequest> remove_app(Apps& apps, const std::string& app, Consent consent);
 

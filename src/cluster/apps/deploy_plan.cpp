@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "app/admission/admission.h"
+#include "app/missing_secrets.h"
 #include "app/public_hosts.h"
 #include "app/render/description.h"
 #include "app/stop_order.h"
@@ -178,10 +179,8 @@ class DeployChecks {
   // Checks that each secret is set whose value does not come with this deploy. Without access to SSM, that is left to
   // the swarm leader.
   Status<> check_stored_secrets() {
-    std::set<std::string> keys;
-    for (const auto& [key, secret] : composition_.secrets) {
-      if (!app_.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
-    }
+    std::set<std::string> keys = app::parameters_of(composition_);
+    std::erase_if(keys, [&](const std::string& key) { return app_.secrets.contains(key); });
     const Cluster& cluster = apps_.cluster;
     const Result<SecretVersions> stored = apps_.run(
         "Reading the secrets", app::read_secret_versions(cluster.aws().client(), cluster.values.name, app_.name, keys));
@@ -189,13 +188,12 @@ class DeployChecks {
     const ListedApp* listed = apps_.listed(app_.name);
     if (listed != nullptr && listed->database && keys.erase(app::kDatabaseSecret) > 0)
       plan_.awaits_database = stored.ok() ? !stored->contains(app::kDatabaseSecret) : plan_.running_name.empty();
-    for (const std::string& key : keys) {
-      if (stored.ok() && !stored->contains(key))
-        return refuse(fmt::format("{} has no secret {}", app_.name, key),
-                      fmt::format("Set it with \"terrace apps secret set {} {}\".{}", app_.name, key,
-                                  key == app::kDatabaseSecret ? kDatabaseAdvice : ""));
-    }
-    return {};
+    if (!stored.ok()) return {};
+    const std::optional<AppProblem> missing =
+        app::missing_secrets(app_.name, keys, plan_.desired.staged.in_effect(*stored));
+    if (!missing) return {};
+    const bool lacks_database = keys.contains(app::kDatabaseSecret) && !stored->contains(app::kDatabaseSecret);
+    return refuse(missing->summary, missing->detail + (lacks_database ? kDatabaseAdvice : ""));
   }
 
   Status<> find_changed_secrets() {

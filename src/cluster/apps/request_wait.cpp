@@ -176,6 +176,7 @@ class RequestWait {
       const bool is_ready =
           each.version == app.version && (each.phase == ServicePhase::kRunning || each.phase == ServicePhase::kDone);
       const std::string count = fmt::format("{} of {} tasks", each.running, each.desired);
+      if (each.phase == ServicePhase::kStopped && !stopping_.contains(each.name)) continue;
       if (is_ready) {
         say_once(each.name + app.version,
                  each.phase == ServicePhase::kDone ? each.name + " is done" : each.name + " is running, " + count);
@@ -206,7 +207,9 @@ class RequestWait {
 };
 
 void report_success(Reporter& reporter, const AppReport& app) {
-  reporter.say(fmt::format("{} runs version {}: {} of {} tasks.", app.name, app.version, app.running(), app.desired()));
+  reporter.say(app.state == AppState::kStopped ? fmt::format("{} has version {}, and no tasks.", app.name, app.version)
+                                               : fmt::format("{} runs version {}: {} of {} tasks.", app.name,
+                                                             app.version, app.running(), app.desired()));
   for (const std::string& sentence : overrides_of(app)) reporter.say(sentence);
   std::set<std::string> warnings;
   for (const ServiceView& each : app.services) {
@@ -228,10 +231,16 @@ void report_success(Reporter& reporter, const AppReport& app) {
       warnings.insert(fmt::format("{} runs only {} of {} tasks{}{}", each.name, each.running, each.desired,
                                   each.why.empty() ? "." : ": ", each.why));
   }
+  for (const Run& run : app.runs.value_or(std::vector<Run>())) {
+    if (run.is_active() && run.kind != RunKind::kData && app.stopped.contains(run.service))
+      warnings.insert(
+          fmt::format("The run {} of {} goes on. {}", run.id, run.service, cancel_advice(app.name, run.id)));
+  }
   if (app.maintenance)
     warnings.insert(fmt::format(
         "Its requests get the maintenance page. To end that, run \"terrace apps maintenance {} off\".", app.name));
   for (const std::string& warning : warnings) reporter.caution(warning);
+  if (app.state == AppState::kStopped) return;
   for (const std::string& host : app.hosts()) reporter.say(fmt::format("Its address: https://{}/", host));
 }
 
@@ -242,11 +251,15 @@ std::string mix_of(const AppReport& app) {
       fmt::join(app.kept_services, ", "), app.version, app.name);
 }
 
-std::string state_after_failure(const AppReport& app, const std::string& secret) {
+bool has_rejected(const AppReport& app, const std::set<std::string>& secrets) {
+  return std::ranges::any_of(secrets, [&](const std::string& key) { return app.rejected_secrets.contains(key); });
+}
+
+std::string state_after_failure(const AppReport& app, const std::set<std::string>& secrets) {
   if (!app.kept_services.empty())
     return mix_of(app) + (app.state == AppState::kRolledBack ? "" : " It does not run either.");
-  if (app.state != AppState::kFailed && app.rejected_secrets.contains(secret))
-    return app.name + " runs with the earlier value again.";
+  if (app.state != AppState::kFailed && has_rejected(app, secrets))
+    return fmt::format("{} runs with the earlier value{} again.", app.name, secrets.size() > 1 ? "s" : "");
   if (app.state == AppState::kRolledBack) return fmt::format("{} is back at version {}.", app.name, app.version);
   if (app.failed != app.version)
     return fmt::format("{} is at version {}, which does not run either.", app.name, app.version);
@@ -275,8 +288,10 @@ Result<std::optional<AppReport>> await_request(Apps& apps, const AppRequest& req
 }
 
 Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& app, bool shows_output) {
-  const std::string& secret = request.secret;
-  if ((app.state == AppState::kRunning || app.state == AppState::kDegraded) && !app.rejected_secrets.contains(secret)) {
+  const std::set<std::string>& secrets = request.secrets;
+  const bool has_succeeded =
+      app.state == AppState::kRunning || app.state == AppState::kDegraded || app.state == AppState::kStopped;
+  if (has_succeeded && !has_rejected(app, secrets)) {
     report_success(apps.reporter, app);
     return {};
   }
@@ -289,11 +304,11 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
       return run_output(apps, sources, *migration, kLinesShown).last(migration->ended);
     });
   const std::string why = app.why.empty() ? "" : app.why + "\n";
-  if (request.verb == "restart" && app.failed == app.version)
-    return fail_with(Error::kOther, "Failed to restart " + app.name,
+  if (!request.verb.empty() && request.verb != "scale" && app.failed == app.version)
+    return fail_with(Error::kOther, fmt::format("Failed to {} {}", request.verb, app.name),
                      fmt::format("{}{} of {} tasks run. For details, run \"terrace apps status {}\".", why,
                                  app.running(), app.desired(), app.name));
-  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secret.empty() &&
+  if (app.failed == app.version && app.state == AppState::kRolledBack && migration == nullptr && secrets.empty() &&
       app.kept_services.empty())
     return fail_with(Error::kOther,
                      fmt::format("Failed to {} {}", request.verb.empty() ? "change" : request.verb, app.name),
@@ -301,9 +316,10 @@ Status<> report_outcome(Apps& apps, const AppRequest& request, const AppReport& 
                                  app.rejected_secrets.empty() ? "" : " and values of secrets"));
   return fail_with(
       Error::kOther,
-      secret.empty() ? fmt::format("Version {} of {} failed", app.failed, app.name)
-                     : fmt::format("Failed to deploy the new value of {} to {}", secret, app.name),
-      why + state_after_failure(app, secret) +
+      secrets.empty() ? fmt::format("Version {} of {} failed", app.failed, app.name)
+                      : fmt::format("Failed to deploy the new value{} of {} to {}", secrets.size() > 1 ? "s" : "",
+                                    fmt::join(secrets, ", "), app.name),
+      why + state_after_failure(app, secrets) +
           (app.services.empty() ? "" : fmt::format(" For details, run \"terrace apps logs {}\".", app.name)));
 }
 
@@ -325,6 +341,16 @@ void report_last_failure(Apps& apps, const AppReport& app) {
 
 std::vector<std::string> overrides_of(const AppReport& app) {
   std::vector<std::string> sentences;
+  if (app.stopped.is_whole())
+    sentences.push_back(
+        fmt::format("{0} is stopped, also after a deploy. To start it, run \"terrace apps start {0}\".", app.name));
+  for (const ServiceView& each : app.services) {
+    const bool is_migration = each.phase == ServicePhase::kIdle && each.schedule.empty();
+    if (!app.stopped.is_whole() && app.stopped.contains(each.name) && !is_migration)
+      sentences.push_back(
+          fmt::format("{0} is stopped, also after a deploy. To start it, run \"terrace apps start {1} {0}\".",
+                      each.name, app.name));
+  }
   for (const auto& [service, count] : app.scales) {
     if (std::ranges::count(app.services, service, &ServiceView::name) == 0) continue;
     sentences.push_back(fmt::format(

@@ -20,6 +20,7 @@ struct DatabaseSecret {
   DatabaseRecord record;
   bool is_listed = false;  // the application has `database = true`
   bool is_set_by_hand = false;
+  bool is_stored = false;
 };
 
 Result<DatabaseSecret> read_database_secret(Apps& apps, const std::string& app) {
@@ -31,7 +32,8 @@ Result<DatabaseSecret> read_database_secret(Apps& apps, const std::string& app) 
   // The deployment user of a directory that was not upgraded may not read the settings.
   const bool is_listed = apps.settings() ? listed != nullptr && listed->database : record != DatabaseRecord();
   return DatabaseSecret{record, is_listed,
-                        value && node::describe_url(app, value->version, value->value).is_set_by_hand(record)};
+                        value && node::describe_url(app, value->version, value->value).is_set_by_hand(record),
+                        value.has_value()};
 }
 
 // Returns whether the old password is gone.
@@ -52,6 +54,11 @@ Result<bool> is_rotated(const std::string& name, const DatabaseRecord& record, b
 }
 
 }  // namespace
+
+Result<bool> has_managed_database(Apps& apps, const std::string& app) {
+  const DatabaseSecret secret = TRY(read_database_secret(apps, app));
+  return secret.is_stored && !secret.is_set_by_hand;
+}
 
 Status<> check_unmanaged(Apps& apps, const std::string& app, const std::string& key) {
   if (key != app::kDatabaseSecret) return {};

@@ -6,6 +6,9 @@
 
 namespace terrace::cluster {
 
+// Returns whether terrace has created the database that the application's secret names. It may no longer be listed.
+Result<bool> has_managed_database(Apps& apps, const std::string& app);
+
 // Fails if the swarm leader manages the secret.
 Status<> check_unmanaged(Apps& apps, const std::string& app, const std::string& key);
 

@@ -1,10 +1,14 @@
 #include "cluster/apps/secrets.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <algorithm>
+#include <ranges>
+#include "app/missing_secrets.h"
 #include "app/registry/logins.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
+#include "base/text.h"
 #include "cluster/apps/rotate.h"
 #include "cluster/parameters.h"
 
@@ -33,11 +37,11 @@ Result<bool> delete_parameter(const Apps& apps, const std::string& parameter) {
   return deleted;
 }
 
-bool uses_secret(const Apps& apps, const std::string& app, const AppVersion& version, const std::string& key) {
+bool uses_secret(const Apps& apps, const std::string& app, const AppVersion& version, const SecretVersions& values) {
   const Result<app::Composition, AppProblem> composition =
       app::read_composition(app, version.files, apps.variables(app));
-  return !composition.ok() ||
-         std::ranges::any_of(composition->secrets, [&](const auto& each) { return each.second.parameter == key; });
+  return !composition.ok() || std::ranges::any_of(app::parameters_of(*composition),
+                                                  [&](const std::string& key) { return values.contains(key); });
 }
 
 // Lets `change` edit the registry passwords, and stores them.
@@ -62,49 +66,136 @@ Status<> remove_long_login(const Apps& apps, const Json& auths, const std::strin
   return {};
 }
 
-// `stored` is the parameter's new version. Any version that waits may be the one that runs in the end.
-Result<std::optional<AppRequest>> deploy_secret(Apps& apps, const std::string& app, const std::string& key,
-                                                const std::string& stored) {
-  const AppChanges read = TRY(apps.read_changes(app));
-  const AppsReport report = TRY(apps.report());
-  const AppReport* running = find_app(report, app);
-  const AppChanges changes = as_reported(read, running);
-  std::set<std::string> versions = changes.versions();
-  if (running != nullptr && running->state != AppState::kRemoving) versions.insert(running->version);
-  if (running == nullptr && changes.expected().is_removed) versions.clear();
-  bool is_used = false;
-  for (const std::string& name : versions) {
-    const std::optional<app::StoredVersion> version = TRY(apps.read_version(app, name));
-    is_used = is_used || (version && uses_secret(apps, app, version->version, key));
+// Stores and deploys new values. Several are staged until the last one is stored: see StagedSecrets.
+class SecretChange {
+ public:
+  SecretChange(Apps& apps, const std::string& app, const SecretValues& values)
+      : apps_(apps),
+        app_(app),
+        values_(values),
+        names_(fmt::format("{}", fmt::join(std::views::keys(values), ", "))),
+        change_(apps.new_change("secret", names_)) {}
+
+  Result<std::optional<AppRequest>> run() {
+    if (values_.size() > 1 || TRY(apps_.read_desired(app_)).staged.earlier.contains(names_)) TRY(stage());
+    if (const Status<> stored = store(); !stored.ok()) {
+      if (!is_staged_) return Failure{stored.error()};
+      const Error& error = stored.error();
+      return fail_with(error.code == Error::kTimeout ? Error::kOther : error.code, error.message,
+                       error.detail + "\n\nNone of the new values is in effect.");
+    }
+    Result<std::optional<AppRequest>> request = deploy();
+    if (request.ok()) return request;
+    const Error& error = request.error();
+    return fail_with(error.code == Error::kOther ? Error::kTimeout : error.code, error.message,
+                     error.detail + "\n\n" +
+                         (is_staged_ ? "Either all new values take effect, or none. Run the same command again."
+                                     : fmt::format("The new value of {} is stored, but may not be deployed.", names_)));
   }
-  if (!is_used) {
-    notify_swarm_leader(apps.cluster, apps.reporter);
-    return std::optional<AppRequest>();
+
+ private:
+  Status<> stage() {
+    const auto keys = std::views::keys(values_);
+    const Cluster& cluster = apps_.cluster;
+    TRY(apps_.edit_changes(app_, [&](AppChanges& changes, const AppsReport& report) -> Status<> {
+      TRY(check_not_half_restored(report, app_));
+      SecretVersions current =
+          TRY(apps_.run("Reading the secrets", app::read_secret_versions(cluster.aws().client(), cluster.values.name,
+                                                                         app_, {keys.begin(), keys.end()})));
+      changes.accepted.staged.change = change_.id;
+      for (const std::string& key : keys) changes.accepted.staged.earlier.emplace(key, current[key]);
+      return {};
+    }));
+    is_staged_ = true;
+    return {};
   }
-  TRY(check_not_half_restored(report, app));
-  const SecretVersions values = {{key, stored}};
-  const std::string id =
-      TRY(apps.send_change(app, apps.new_change("secret", key), [&](const DesiredApp& expected) -> Result<AppChange> {
-        std::string holder = TRY(apps.run("Sending the application",
-                                          app::add_holder(apps.store(), app, expected.version, values, apps.cluster.who,
-                                                          rfc3339(apps.cluster.loop.clock().wall()))));
-        return AppChange{.secrets = NewSecrets{values, expected.version, std::move(holder)}};
-      }));
-  return std::optional(
-      AppRequest{app, id, fmt::format("{} of {} is set. Deploying it to the services that use it", key, app), key});
-}
+
+  Status<> check_own_turn(const DesiredApp& desired) const {
+    if (!is_staged_ || desired.staged.change == change_.id) return {};
+    return fail_with(Error::kConflict, "Somebody else is changing the secrets of " + app_,
+                     "Wait for the end of that command, and run this one again.");
+  }
+
+  Status<> store() {
+    for (const auto& [key, value] : values_) {
+      if (is_staged_) TRY(check_own_turn(TRY(apps_.read_desired(app_))));
+      if (is_staged_)
+        apps_.reporter.progress(fmt::format("Storing secret {} of {}", stored_.size() + 1, values_.size()));
+      std::string version =
+          TRY(store_parameter(apps_, apps_.parameter_of(app_, key), value, "Secret of the application " + app_));
+      stored_[key] = std::move(version);
+    }
+    return {};
+  }
+
+  // Any version that waits may be the one that runs in the end.
+  Result<bool> is_used(const AppsReport& report) {
+    const AppReport* running = find_app(report, app_);
+    const AppChanges changes = as_reported(TRY(apps_.read_changes(app_)), running);
+    if (running == nullptr && changes.expected().is_removed) return false;
+    std::set<std::string> versions = changes.versions();
+    if (running != nullptr && running->state != AppState::kRemoving) versions.insert(running->version);
+    for (const std::string& name : versions) {
+      const std::optional<app::StoredVersion> version = TRY(apps_.read_version(app_, name));
+      if (version && uses_secret(apps_, app_, version->version, stored_)) return true;
+    }
+    return false;
+  }
+
+  Status<> release() {
+    return apps_.edit_changes(app_, [&](AppChanges& changes, const AppsReport&) -> Status<> {
+      TRY(check_own_turn(changes.accepted));
+      changes.accepted.staged.release(change_.id, stored_);
+      return {};
+    });
+  }
+
+  Result<std::optional<AppRequest>> deploy() {
+    const AppsReport report = TRY(apps_.report());
+    if (!TRY(is_used(report))) {
+      if (is_staged_) TRY(release());
+      if (!is_staged_) notify_swarm_leader(apps_.cluster, apps_.reporter);
+      return std::optional<AppRequest>();
+    }
+    TRY(check_not_half_restored(report, app_));
+    TRY(apps_.send_change(app_, change_, [&](const DesiredApp& expected) -> Result<AppChange> {
+      TRY(check_own_turn(expected));
+      std::string holder = TRY(apps_.run(
+          "Sending the application", app::add_holder(apps_.store(), app_, expected.version, stored_, apps_.cluster.who,
+                                                     rfc3339(apps_.cluster.loop.clock().wall()))));
+      return AppChange{.secrets = NewSecrets{stored_, expected.version, std::move(holder)}};
+    }));
+    const std::string heading =
+        values_.size() == 1 ? fmt::format("{} of {} is set. Deploying it to the services that use it", names_, app_)
+                            : fmt::format("{} secrets of {} are set. Deploying them to the services that use them",
+                                          values_.size(), app_);
+    const auto keys = std::views::keys(values_);
+    return std::optional(AppRequest{app_, change_.id, heading, {keys.begin(), keys.end()}});
+  }
+
+  Apps& apps_;
+  const std::string& app_;
+  const SecretValues& values_;
+  const std::string names_;
+  const Change change_;
+  bool is_staged_ = false;
+  SecretVersions stored_;
+};
 
 }  // namespace
 
-Result<std::optional<AppRequest>> set_secret(Apps& apps, const std::string& app, const std::string& key,
-                                             const std::string& value) {
-  const std::string stored =
-      TRY(store_parameter(apps, apps.parameter_of(app, key), value, "Secret of the application " + app));
-  Result<std::optional<AppRequest>> request = deploy_secret(apps, app, key, stored);
-  if (request.ok()) return request;
-  const Error& error = request.error();
-  return fail_with(error.code == Error::kOther ? Error::kTimeout : error.code, error.message,
-                   fmt::format("{}\n\nThe new value of {} is stored, but may not be deployed.", error.detail, key));
+Result<std::optional<AppRequest>> set_secrets(Apps& apps, const std::string& app, const SecretValues& values) {
+  return SecretChange(apps, app, values).run();
+}
+
+Status<> delete_secrets(Apps& apps, const std::string& app, const std::set<std::string>& keys) {
+  for (const std::string& key : keys) {
+    if (!TRY(apps.read_desired(app)).is_removed)
+      return fail_with(Error::kConflict, app + " has been deployed again", "Its other secrets stay.");
+    apps.reporter.progress("Deleting the secret " + key);
+    TRY(delete_parameter(apps, apps.parameter_of(app, key)));
+  }
+  return {};
 }
 
 Status<> remove_secret(Apps& apps, const std::string& app, const std::string& key) {

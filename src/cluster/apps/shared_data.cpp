@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/apps/deploy_plan.h"
+#include "cluster/apps/secrets.h"
 
 namespace terrace::cluster {
 
@@ -40,9 +41,10 @@ StorageUses new_uses(const NextVersion& next, const std::vector<VolumeReport>& c
   return uses;
 }
 
-// Returns what the versions of the other applications have besides Docker's own volumes, which the leader reports.
+}  // namespace
+
 Result<StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const std::string& own,
-                                   const std::set<std::string>& secret_keys) {
+                                   const std::optional<std::set<std::string>>& secret_keys) {
   StorageUses uses;
   for (const std::string& key :
        TRY(apps.run("Listing the applications", apps.store().list_keys(kDesiredApp.prefix())))) {
@@ -53,17 +55,18 @@ Result<StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const s
     std::set<std::string> versions = stored.value.value_or(AppChanges()).versions();
     if (const AppReport* running = find_app(report, name)) versions.insert(running->version);
     Secrets secrets;
-    for (const std::string& each : secret_keys) {
+    std::set<std::string> keys = secret_keys.value_or(std::set<std::string>());
+    if (!secret_keys && !versions.empty()) {
+      for (const ListedSecret& each : TRY(list_secrets(apps, name))) keys.insert(each.key);
+    }
+    for (const std::string& each : keys) {
       if (const auto secret = TRY(apps.read_parameter(apps.parameter_of(name, each)))) secrets[each] = secret->value;
     }
     for (const std::string& version : versions)
-      std::ranges::copy_if(TRY(stored_uses(apps, name, version, secrets)), std::back_inserter(uses),
-                           [](const StorageUse& use) { return use.storage.kind != Storage::kVolume; });
+      std::ranges::move(TRY(stored_uses(apps, name, version, secrets)), std::back_inserter(uses));
   }
   return uses;
 }
-
-}  // namespace
 
 Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsReport& report, const NextVersion& next) {
   const std::vector<VolumeReport> copies = report.data.value_or(DataReport()).volumes;
@@ -81,7 +84,9 @@ Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsRepor
     apps.reporter.note_once(
         fmt::format("These credentials can't tell whether another application uses {}.", unreported->text()));
   } else {
-    std::ranges::move(TRY(std::move(stored)), std::back_inserter(others));
+    // The swarm leader reports who has Docker's own volumes.
+    std::ranges::copy_if(TRY(std::move(stored)), std::back_inserter(others),
+                         [](const StorageUse& use) { return use.storage.kind != Storage::kVolume; });
   }
   return app::shared_uses(own, others);
 }

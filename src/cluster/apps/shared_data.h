@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,11 @@ struct NextVersion {
   const app::Composition* running = nullptr;
   std::map<std::string, std::string> secrets = {};  // the values that come with it, by key
 };
+
+// Returns what the present and the waiting versions of the other applications use. It looks for databases in the
+// secrets with these keys, or with nullopt in all.
+Result<app::StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const std::string& own,
+                                        const std::optional<std::set<std::string>>& secret_keys);
 
 // Returns the data of other applications that a version would begin to use. An external volume is shared on purpose.
 Result<std::vector<app::SharedUse>> find_shared_data(Apps& apps, const AppsReport& report, const NextVersion& next);

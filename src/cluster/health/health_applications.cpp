@@ -156,7 +156,8 @@ class AppJudge {
               service.volume_loss, app_.name));
     if (!service.hosts.empty() && service.desired == 0)
       add(Level::kNotice, "app_scaled_to_zero", "has no task for " + service.hosts.front(),
-          service.name + " has 0 replicas, so its requests get 503.");
+          fmt::format("{} {}, so its requests get 503.", service.name,
+                      app_.stopped.contains(service.name) ? "is stopped" : "has 0 replicas"));
   }
 
   const AppReport& app_;

@@ -253,7 +253,7 @@ Task<Status<>> Applications::add_maintenance(Routes& routes) {
 void Applications::reconcile_databases(bool was_deploying) {
   std::set<std::string> apps;
   for (const auto& [name, listed] : stacks_.settings().applications) {
-    if (listed.database) apps.insert(name);
+    if (listed.database && !data_.may_have_dropped(name)) apps.insert(name);
   }
   // A deploy may have read a secret that Docker does not have yet.
   databases_.reconcile(apps, [&](const std::string& app, const std::string& version) {

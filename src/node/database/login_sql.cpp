@@ -60,10 +60,32 @@ SELECT format('REVOKE ALL ON DATABASE %I FROM PUBLIC', current_setting('terrace.
        format('ALTER DATABASE %I ALLOW_CONNECTIONS true', current_setting('terrace.app')) \gexec
 )";
 
+// Only a member of a login may end its sessions.
+constexpr const char* kDropStatements = R"(
+SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = current_setting('terrace.app')
+  AND shobj_description(oid, 'pg_authid') ~ '^terrace serial \d+$') AS is_own \gset
+\if :is_own
+  SELECT format('ALTER ROLE %I NOLOGIN', login), format('GRANT %I TO CURRENT_USER', login)
+    FROM unnest(ARRAY[current_setting('terrace.first'), current_setting('terrace.second')]) AS login \gexec
+  SELECT format('DROP DATABASE %I WITH (FORCE)', datname) FROM pg_database
+    WHERE datname = current_setting('terrace.app') AND pg_get_userbyid(datdba) = datname \gexec
+  SELECT format('DROP ROLE %I, %I, %I', current_setting('terrace.first'), current_setting('terrace.second'),
+                current_setting('terrace.app')) \gexec
+\endif
+)";
+
 // Values reach the script as settings of its session, and as hexadecimal digits, so that they stay text.
 std::string session_setting(const char* name, const std::string& value) {
   return fmt::format("SELECT set_config('terrace.{}', convert_from(decode('{}', 'hex'), 'UTF8'), false);\n", name,
                      hex_encode(value));
+}
+
+std::string script_start(const std::string& app) {
+  const std::vector<std::string> logins = logins_of(app);
+  return "SET search_path = pg_catalog;\nSET statement_timeout = '60s';\n"
+         "SET default_transaction_isolation = 'read committed';\n" +
+         session_setting("app", app) + session_setting("first", logins.front()) +
+         session_setting("second", logins.back());
 }
 
 }  // namespace
@@ -81,15 +103,15 @@ std::string scram_verifier(const std::string& password, const std::string& salt)
 }
 
 std::string login_script(const LoginChange& change, const std::string& salt) {
-  const std::vector<std::string> logins = logins_of(change.app);
   const bool sets_password = !change.password.empty();
-  return "SET search_path = pg_catalog;\nSET statement_timeout = '60s';\n"
-         "SET default_transaction_isolation = 'read committed';\n" +
-         session_setting("app", change.app) + session_setting("first", logins.front()) +
-         session_setting("second", logins.back()) + session_setting("login", change.login) +
+  return script_start(change.app) + session_setting("login", change.login) +
          session_setting("serial", std::to_string(change.serial)) +
          session_setting("verifier", sets_password ? scram_verifier(change.password, salt) : "") + kLoginTransaction +
          (sets_password ? kDatabaseStatements : "");
+}
+
+std::string drop_script(const std::string& app) {
+  return script_start(app) + kDropStatements;
 }
 
 }  // namespace terrace::node

@@ -1,4 +1,4 @@
-// The psql script that changes a login of an application.
+// The psql scripts that change a login of an application, or drop its database.
 #pragma once
 
 #include <string>
@@ -12,5 +12,8 @@ std::string scram_verifier(const std::string& password, const std::string& salt)
 
 // The script can be repeated, and suits an administrator with only CREATEROLE and CREATEDB. `salt` is random.
 std::string login_script(const LoginChange& change, const std::string& salt);
+
+// Drops an application's database and its logins, if terrace has created them. It can be repeated.
+std::string drop_script(const std::string& app);
 
 }  // namespace terrace::node

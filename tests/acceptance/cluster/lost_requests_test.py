@@ -21,6 +21,7 @@ WAITING = [
     "apps rollback shop VERSION",
     "apps scale shop web=2",
     "apps restart shop",
+    "apps stop shop",
     "apps maintenance shop on",
     "apps remove -auto-approve shop",
     "apps backup shop",
@@ -38,6 +39,8 @@ OTHERS = {
     "apps volumes keep": "the same",
     "apps volumes move": "the same",
     "apps import": "the same",
+    "apps start": "the same as apps stop",
+    "apps secret import": "it has its own test",
     "apps copy": "the same",
     "apps secret rotate": "it sends as apps run does, and needs a database",
 }
@@ -78,7 +81,7 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
         old = {"name": "shop_old", "app": "shop", "instance": "i-1", "id": "a", "supported": True}
         report = {"time": reports.ago(0), "applications": [shop], "data": {"backups": True, "volumes": [old]}}
         report["requests"] = [{"app": "shop", "id": "0123abcd", "type": "run", "kind": "run"}]
-        self.put("apps/status", report)
+        self.put("apps/status", report | {"features": ["cancel", "stop"]})
         disk = {"volume": "vol-1", "instance": "i-0123456789abcdef0", "role": "worker", "state": "lost"}
         self.put("apps/disks", {"version": 1, "disks": [disk]})
         self.put("apps/disk-requests", {"version": 1, "requests": []})
@@ -112,6 +115,21 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
                     self.assertIn(code, (1, 2) if not is_stored else (2,) if line in WAITING else (0, 2), self.said)
                 if not is_cut:
                     break
+
+    def test_an_import_that_is_cut_off_leaves_all_secrets_in_effect_or_none(self) -> None:
+        names = {key: f"/harbor/apps/secrets/shop/{key}" for key in ("id", "key")}
+        pathlib.Path(self.terrace.directory, "pair.env").write_text("id=second\nkey=second\n")
+        for step in range(99):
+            self.ssm.put_parameter(Name=names["id"], Value="first", Type="SecureString", Overwrite=True)
+            code, _, is_cut = self.cut("apps secret import -detach shop pair.env", step)
+            wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
+            earlier = wanted.get("staged", {}).get("earlier", {})
+            in_effect = [f"{name}:{earlier[key].split()[0]}" if key in earlier else name for key, name in names.items()]
+            values = {self.ssm.get_parameter(Name=each, WithDecryption=True)["Parameter"]["Value"] for each in in_effect}
+            self.assertIn(values, {0: [{"second"}], 1: [{"first"}], 2: [{"first"}, {"second"}]}[code], self.said)
+            if not is_cut:
+                break
+        self.assertEqual((code, step > 6), (0, True))
 
     def test_a_deploy_that_nobody_was_notified_of_is_shown(self) -> None:
         self.prepare()

@@ -89,6 +89,69 @@ TEST(AppChanges, AScaleJoinsOnlyWhatHasNotEndedAndRepeatsNothingThatWasRolledBac
             std::pair(std::string("version first"), false));
 }
 
+TEST(AppChanges, AServiceIsStoppedIfTheLastStopOrStartThatMeantItWasAStop) {
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    AppChanges changes = running();
+    std::map<std::string, bool> is_stopped = {{"web", false}, {"db", false}, {"of a later version", false}};
+    for (int i = 0; i < 8; ++i) {
+      StopOrStart stop{random() % 2 == 0};
+      if (random() % 3 != 0) stop.services = {random() % 2 == 0 ? "web" : "db"};
+      for (auto& [name, state] : is_stopped)
+        state = stop.services.empty() || stop.services.contains(name) ? stop.stops : state;
+      const std::string id = std::to_string(i);
+      changes.waiting = {sent(id, "stop", {.stop = stop}), deploy("after " + id)};
+      changes = from_text<AppChanges>(to_text(changes)).value();
+      accept_changes(changes, 2);
+      note_outcome(changes, {"after " + id, {"version first", {}}, AppPhase::kRolledBack});
+      for (const auto& [name, state] : is_stopped) EXPECT_EQ(changes.accepted.stopped.contains(name), state) << seed;
+    }
+  }
+}
+
+TEST(AppChanges, TheMigrationsOfAStoppedApplicationWaitForItsStart) {
+  AppChanges changes = running();
+  for (const AppChange& each : {sent("1", "stop", {.stop = StopOrStart{true}}), deploy("2"), sent("3", "scale", {}),
+                                sent("4", "start", {.stop = StopOrStart{false}})}) {
+    changes.waiting = {each};
+    accept_changes(changes, 1);
+    EXPECT_EQ(changes.accepted.migrates, each.change.id != "1");
+    note_outcome(changes, {each.change.id, changes.accepted.target(), AppPhase::kRunning});
+  }
+  EXPECT_FALSE(changes.accepted.migrates);
+}
+
+// Each import stages both secrets, writes them one by one, and sends its change. It may be cut off at any point, and
+// the swarm leader may take its change at any time after that.
+TEST(AppChanges, NoRolloutGetsAMixedPairOfSecrets) {
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    AppChanges changes = running();
+    SecretVersions ssm = {{"id", "0"}, {"key", "0"}};
+    const auto look = [&] {
+      changes = from_text<AppChanges>(to_text(changes)).value();
+      accept_changes(changes, random() % 2);
+      const SecretVersions used = changes.accepted.staged.in_effect(ssm);
+      EXPECT_EQ(used.at("id"), used.at("key")) << seed;
+      return random() % 6 != 0;
+    };
+    std::string last = "0";
+    for (const std::string id : {"1", "2", "3", "4"}) {
+      changes.accepted.staged.change = id;
+      changes.accepted.staged.earlier.insert(ssm.begin(), ssm.end());
+      if (!look()) continue;
+      ssm["id"] = id;
+      if (!look()) continue;
+      ssm["key"] = id;
+      if (!look()) continue;
+      changes.waiting.push_back(sent(last = id, "secret", {.secrets = NewSecrets{ssm, "v", "v"}}));
+      look();
+    }
+    accept_changes(changes, changes.waiting.size());
+    EXPECT_EQ(changes.accepted.staged.in_effect(ssm), (SecretVersions{{"id", last}, {"key", last}})) << seed;
+  }
+}
+
 TEST(AppChanges, AScaleDoesNotCreateAnApplication) {
   AppChanges changes{.waiting = {deploy("1"), sent("2", "scale", {})}};
   drop_change(changes, {"1", "bob"});

@@ -176,6 +176,8 @@ constexpr Command kAppsSubcommands[] = {
     {"rollback", "Roll back to an earlier version", apps_rollback_command},
     {"scale", "Set the number of tasks of services", apps_scale_command},
     {"restart", "Replace the tasks of an application", apps_restart_command},
+    {"stop", "Stop an application or some of its services", apps_stop_command},
+    {"start", "Start them again", apps_start_command},
     {"maintenance", "Answer public requests with a maintenance page", apps_maintenance_command},
     {"remove", "Remove an application", apps_remove_command},
     {"cancel", "Cancel a request that waits or runs", apps_cancel_command},

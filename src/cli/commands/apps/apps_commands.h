@@ -85,6 +85,8 @@ int apps_deploy_command(Context& context, const Arguments& arguments);
 int apps_rollback_command(Context& context, const Arguments& arguments);
 int apps_scale_command(Context& context, const Arguments& arguments);
 int apps_restart_command(Context& context, const Arguments& arguments);
+int apps_stop_command(Context& context, const Arguments& arguments);
+int apps_start_command(Context& context, const Arguments& arguments);
 int apps_maintenance_command(Context& context, const Arguments& arguments);
 int apps_top_command(Context& context, const Arguments& arguments);
 int apps_history_command(Context& context, const Arguments& arguments);

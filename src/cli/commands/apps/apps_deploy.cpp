@@ -1,4 +1,4 @@
-// terrace apps check, deploy, rollback, scale, restart, maintenance and remove.
+// terrace apps check, deploy, rollback, scale, restart and maintenance.
 #include <fmt/format.h>
 #include <charconv>
 #include "app/render/description.h"
@@ -395,20 +395,6 @@ int apps_maintenance_command(Context& context, const Arguments& arguments) {
                                               app)
                                 : app + " gets its requests again.");
     return 0;
-  });
-}
-
-int apps_remove_command(Context& context, const Arguments& arguments) {
-  cluster::Consent consent;
-  Flags flags("apps remove [options] NAME",
-              "Stops an application and removes its services, configs and secrets from the nodes. Its volumes and "
-              "versions are kept, and its scales are forgotten. To restore it, run \"terrace apps rollback NAME\".");
-  AppsCommand command(context, flags);
-  consent.add_auto_approve(flags);
-  command.add_wait_flags();
-  if (auto code = command.parse(arguments)) return *code;
-  return command.run(true, [&](Apps& apps) -> Result<int> {
-    return command.await(apps, TRY(cluster::remove_app(apps, command.rest[0], consent)));
   });
 }
 

@@ -1,15 +1,18 @@
 // terrace apps secret, login and logout. Secrets and registry passwords are read from standard input, and never
 // printed.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <ranges>
+#include <system_error>
 #include "app/names.h"
 #include "app/stack_settings.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
-#include "base/encoding.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/apps/rotate.h"
+#include "cluster/apps/secret_file.h"
 #include "cluster/apps/secrets.h"
 #include "compose/secret_references.h"
 
@@ -25,18 +28,41 @@ Result<std::string> read_value(Context& context, const std::string& prompt) {
     value.pop_back();
     if (value.ends_with('\r')) value.pop_back();
   }
-  if (to_utf8(value) != value || value.find('\0') != std::string::npos)
-    return cluster::refuse(
-        "The value is not text",
-        "Parameter Store keeps only UTF-8 text. Encode it, for example with base64, and decode it in the "
-        "container.");
   if (value.empty()) return cluster::refuse("No value was given", "Type it, or send it to standard input.");
-  if (compose::is_reference(value))
-    return cluster::refuse("The value is a secret:// reference",
-                           "That text would become the password. Nothing was changed. Give the value itself.");
-  if (value.size() <= cluster::kMaxSecretBytes) return value;
-  return cluster::refuse("The value is too long",
-                         fmt::format("The limit is {} bytes, and it has {}.", cluster::kMaxSecretBytes, value.size()));
+  TRY(cluster::check_secret_value("The value", value));
+  return value;
+}
+
+// The error does not repeat the path, because a value may be in its place.
+Result<cluster::SecretValues> read_secret_file(Context& context, const std::string& path) {
+  if (path == "-" && context.terminal.input_is_terminal())
+    return cluster::refuse("No secret was given", "Name an env file, or send its lines to standard input.");
+  if (path == "-") return cluster::parse_secret_file(context.terminal.read_all());
+  Result<std::string, FileError> text = context.files.read(Flags::placed_path(path));
+  if (text.ok()) return cluster::parse_secret_file(std::move(*text));
+  return cluster::refuse("Cannot read the env file", std::generic_category().message(text.error().code) +
+                                                         ". Check the path after the application's name.");
+}
+
+Status<> check_settable(Apps& apps, const std::string& app, const std::string& key) {
+  if (app::database_part(key).empty()) return cluster::check_unmanaged(apps, app, key);
+  return cluster::refuse(key + " can't be set",
+                         fmt::format("It is always a part of the secret {}.", app::kDatabaseSecret));
+}
+
+Result<int> store_and_deploy(Context& context, const AppsCommand& command, Apps& apps,
+                             const cluster::SecretValues& values) {
+  const std::string& app = command.rest[0];
+  for (const auto& [key, value] : values) {
+    if (compose::has_reference(value))
+      apps.reporter.caution(
+          compose::unfilled_reference_warning(values.size() == 1 ? "The value" : "The value of " + key));
+  }
+  if (const auto request = TRY(cluster::set_secrets(apps, app, values))) return command.await(apps, *request);
+  if (command.json) context.print_json({{"name", app}, {"state", "stored"}});
+  apps.reporter.say(fmt::format("{} of {} {} set.", fmt::join(std::views::keys(values), ", "), app,
+                                values.size() == 1 ? "is" : "are"));
+  return 0;
 }
 
 constexpr const char* kValueAdvice =
@@ -46,12 +72,13 @@ constexpr const char* kPasswordAdvice =
     "The password is never an argument: the command asks for it, or reads it from standard input.";
 
 // Parses, and checks the arguments NAME and KEY. The errors repeat neither, because a value may be in their place.
-std::optional<int> parse_names(Context& context, Flags& flags, AppsCommand& command, const Arguments& arguments) {
+std::optional<int> parse_names(Context& context, Flags& flags, AppsCommand& command, const Arguments& arguments,
+                               bool has_key = true) {
   flags.reads_secret(kValueAdvice);
   if (auto code = command.parse(arguments)) return code;
   if (const Status<AppProblem> name = app::check_app_name(command.rest[0]); !name.ok())
     return context.fail("Invalid name of an application", name.error().detail + " " + kValueAdvice);
-  if (command.rest.size() == 1) return std::nullopt;
+  if (command.rest.size() == 1 || !has_key) return std::nullopt;
   if (const Status<AppProblem> key = app::check_secret_key(command.rest[1]); !key.ok())
     return context.fail("Invalid key", key.error().detail + " " + kValueAdvice);
   return std::nullopt;
@@ -67,16 +94,28 @@ int set_secret_command(Context& context, const Arguments& arguments) {
   if (auto code = parse_names(context, flags, command, arguments)) return *code;
   const std::string &app = command.rest[0], &key = command.rest[1];
   return command.run(true, [&](Apps& apps) -> Result<int> {
-    if (!app::database_part(key).empty())
-      return cluster::refuse(key + " can't be set",
-                             fmt::format("It is always a part of the secret {}.", app::kDatabaseSecret));
-    TRY(cluster::check_unmanaged(apps, app, key));
+    TRY(check_settable(apps, app, key));
     const std::string value = TRY(read_value(context, fmt::format("Value of {}: ", key)));
-    if (compose::has_reference(value)) apps.reporter.caution(compose::unfilled_reference_warning("The value"));
-    if (const auto request = TRY(cluster::set_secret(apps, app, key, value))) return command.await(apps, *request);
-    if (command.json) context.print_json({{"name", app}, {"state", "stored"}});
-    apps.reporter.say(fmt::format("{} of {} is set.", key, app));
-    return 0;
+    return store_and_deploy(context, command, apps, {{key, value}});
+  });
+}
+
+int import_secrets_command(Context& context, const Arguments& arguments) {
+  Flags flags(
+      "apps secret import [options] NAME [FILE]",
+      "Stores the secrets of an env file or of standard input, with a line KEY=VALUE for each. If the application uses "
+      "any, one deploy follows. Either all new values take effect, or none. Put a value that has a $ or a # in single "
+      "quotes.");
+  AppsCommand command(context, flags);
+  command.add_wait_flags();
+  if (auto code = parse_names(context, flags, command, arguments, false)) return *code;
+  const Result<cluster::SecretValues> values =
+      read_secret_file(context, command.rest.size() == 2 ? command.rest[1] : "-");
+  if (!context.check(values)) return 1;
+  return command.run(true, [&](Apps& apps) -> Result<int> {
+    TRY(cluster::require_feature(TRY(apps.report()), kStopFeature, "change several secrets together"));
+    for (const auto& [key, value] : *values) TRY(check_settable(apps, command.rest[0], key));
+    return store_and_deploy(context, command, apps, *values);
   });
 }
 
@@ -99,6 +138,15 @@ int list_secrets_command(Context& context, const Arguments& arguments) {
     else
       context.print(secrets.empty() ? command.rest[0] + " has no secrets.\n"
                                     : table_text(rows, context.terminal.color()));
+    const Result<DesiredApp> desired = apps.read_desired(command.rest[0]);
+    SecretVersions staged = desired.ok() ? desired->staged.earlier : SecretVersions();
+    std::erase_if(staged, [&](const auto& each) {
+      return std::ranges::count(secrets, each.first, &cluster::ListedSecret::key) == 0;
+    });
+    if (!staged.empty())
+      apps.reporter.caution(fmt::format(
+          "An import of {} has not ended, so the earlier values are in effect. If it was cut off, run it again.",
+          fmt::join(std::views::keys(staged), ", ")));
     return {};
   });
 }
@@ -150,6 +198,7 @@ int rotate_secret_command(Context& context, const Arguments& arguments) {
 
 constexpr Command kSecretCommands[] = {
     {"set", "Store a value from standard input", set_secret_command},
+    {"import", "Store the values of an env file, with one deploy", import_secrets_command},
     {"list", "List the keys", list_secrets_command},
     {"remove", "Delete a value", remove_secret_command},
     {"rotate", "Give a database a new password", rotate_secret_command},

@@ -582,7 +582,7 @@ Status<> set_restored_secrets(Apps& apps, const DataJobReport& job, RequestedRes
     apps.reporter.caution("The secrets were not restored.");
   }
   for (const auto& [key, value] : std::exchange(restore.secrets, {})) {
-    Result<std::optional<AppRequest>> set = set_secret(apps, job.app, key, value);
+    Result<std::optional<AppRequest>> set = set_secrets(apps, job.app, {{key, value}});
     if (!set.ok())
       return fail_with(Error::kOther, "The data is restored, but not the secret " + key,
                        sentences_of(set.error()) + " Run the same command again.");

@@ -101,6 +101,7 @@ void follow_schedules(const DataView& view, DataBook& book) {
   }
   for (auto& [app, state] : book.apps) {
     if (!view.is_deployed(app)) state.schedule.clear();
+    if (view.is_deployed(app)) state.is_dropped = false;
   }
   std::erase_if(book.apps, [](const auto& each) { return each.second.schedule.empty() && each.second.key.empty(); });
 }

@@ -48,6 +48,8 @@ const JobKind& kind_of(const DataJob& job) {
     case DataJobKind::kDelete:
     case DataJobKind::kErase:
       return deletion_job();
+    case DataJobKind::kPurge:
+      return purge_job();
     case DataJobKind::kRestore:
     case DataJobKind::kOther:  // a later version's job may have replaced data, too
       break;
@@ -186,7 +188,7 @@ void begin_cleanups(const DataView& view, DataBook& book) {
 // Only an operator's deletion or restore may change the files of a copy that counts.
 Status<> check_overwritten(const DataView& view, const DataJob& job) {
   const DataStep& step = job.step();
-  const bool is_requested = is_deletion(job.request) && !job.is_automatic;
+  const bool is_requested = (is_deletion(job.request) && !job.is_automatic) || job.request.kind == DataJobKind::kPurge;
   if (is_requested || rules_of(step).writes != StepRules::kUnused) return {};
   for (const VolumeCopy& copy : view.ledger.copies) {
     if (copy.place == step.place && step.volumes.contains(copy.name) && copy.is_live() &&
@@ -353,7 +355,7 @@ void fail_step(const DataView& view, DataBook& book, DataJob& job, const std::st
   if (rules.if_failed == StepRules::kWarn || rules.if_failed == StepRules::kSkip) return go_on(view, book, job);
   const bool is_worth_repeating = is_lost && job.attempt + 1 < kMaxAttempts && !can_end_outage(job);
   if (is_worth_repeating || ((is_lost || rules.if_failed == StepRules::kFinish) && must_be_finished(job) &&
-                             view.reach(job.step().place).node != nullptr)) {
+                             (!job.step().is_run() || view.reach(job.step().place).node != nullptr))) {
     ++job.attempt;
     job.since = view.now;
     job.obstacle = why;

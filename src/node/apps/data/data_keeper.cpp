@@ -61,6 +61,12 @@ std::set<std::string> DataKeeper::held_apps() const {
   return held;
 }
 
+bool DataKeeper::may_have_dropped(const std::string& app) const {
+  const DesiredApp* desired = parts_.desired.find(app);
+  if (desired == nullptr || !desired->is_removed) return false;
+  return !is_loaded() || (book().apps.contains(app) && book().apps.at(app).is_dropped);
+}
+
 Task<Result<nlohmann::json>> DataKeeper::spec_of(Run run) {
   if (!is_loaded() || !parts_.stacks.was_read()) co_return Failure{std::string("the jobs are not known yet")};
   const DataJob* active = active_job(book_.value(), run.app);

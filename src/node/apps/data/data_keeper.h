@@ -61,6 +61,8 @@ class DataKeeper final : public DataRuns {
   std::optional<std::vector<Run>> wanted_runs() const override;
   AppStops stops() const override;
   std::set<std::string> held_apps() const;
+  // Returns whether an application may be removed with its database, so that none must be created for it.
+  bool may_have_dropped(const std::string& app) const;
   Task<Result<nlohmann::json>> spec_of(Run run) override;
 
  private:
@@ -79,6 +81,7 @@ class DataKeeper final : public DataRuns {
   Progress follow_run(const DataJob& job);
   Task<Progress> change_ledger(DataJob job);
   Task<Progress> change_request(DataJob job);
+  Task<Progress> drop_database(DataJob job);
   // Starts `work` at the first call for the job's present attempt, and returns its outcome once it has one.
   Progress in_background(const DataJob& job, const std::function<Task<Result<StepResult>>()>& work);
   Task<Result<StepResult>> prepare(std::string app, std::string bucket, bool checks);

@@ -9,6 +9,7 @@
 #include "docker/placement.h"
 #include "node/apps/data/data_keeper.h"
 #include "node/apps/data/data_plans.h"
+#include "node/apps/data/database_drop.h"
 #include "node/apps/data/ledger_changes.h"
 #include "node/apps/data/restore_deploys.h"
 #include "node/apps/data/run_result.h"
@@ -157,6 +158,19 @@ Task<DataKeeper::Progress> DataKeeper::change_request(DataJob job) {
   co_return done_if(false);
 }
 
+Task<DataKeeper::Progress> DataKeeper::drop_database(DataJob job) {
+  constexpr int64_t kRetrySeconds = 15;
+  const std::string& app = job.request.app;
+  if (job.attempt > 0 && view().now - job.since < kRetrySeconds) co_return done_if(false);
+  Progress dropped = in_background(job, [&] {
+    return drop_app_database(parts_.client, parts_.processes, parts_.settings, parts_.docker_socket, app);
+  });
+  if (!dropped.ok() || !*dropped) co_return dropped;
+  const Status<> undone = co_await parts_.runs.undo_migrations(app);
+  if (!undone.ok()) co_return try_again(undone.error());
+  co_return dropped;
+}
+
 // Returns whether nothing is left of the present step of a job that is being cancelled.
 bool DataKeeper::has_stopped(const DataJob& job) const {
   if (rules_of(job.step()).if_cancelled == StepRules::kAfter) return false;
@@ -187,6 +201,8 @@ Task<DataKeeper::Progress> DataKeeper::take_step(DataJob& job, bool is_deploying
       co_return in_background(job, [&] { return scratch_.create(job); });
     case DataStep::kCloseTrial:
       co_return in_background(job, [&] { return scratch_.drop(app); });
+    case DataStep::kDrop:
+      co_return co_await drop_database(job);
     case DataStep::kHold:
       co_return hold(job, is_deploying);
     case DataStep::kStop:

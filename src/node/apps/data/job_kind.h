@@ -34,6 +34,7 @@ const JobKind& move_job();
 const JobKind& check_job();
 const JobKind& prune_job();
 const JobKind& deletion_job();
+const JobKind& purge_job();
 
 // From data_jobs.cpp.
 void add_sentence(std::string& text, const DataJob& job, std::string why);

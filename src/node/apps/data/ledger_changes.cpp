@@ -71,7 +71,9 @@ void release(VolumeLedger& ledger, const DataJob& job, int64_t now) {
     copy.is_empty = true;
     make_obsolete(copy, now);
   }
-  if (!job.is_automatic && copies_of(ledger, request.app, request.volume).empty()) ledger.deleted[request.volume] = now;
+  for (const std::string& volume : request.volume.empty() ? step.volumes : std::set{request.volume}) {
+    if (!job.is_automatic && copies_of(ledger, request.app, volume).empty()) ledger.deleted[volume] = now;
+  }
 }
 
 }  // namespace

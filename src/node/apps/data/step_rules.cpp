@@ -34,6 +34,7 @@ constexpr auto step_table() {
       {kExpire, kLeader, kNothing, kNoFiles, kSilent, kGiveUp, kAfter, "Deleting expired backups"},
       {kOpenTrial, kServer, kNothing, kNoFiles, kSilent, kGiveUp, kAfter, "Creating a scratch database"},
       {kCloseTrial, kServer, kNothing, kNoFiles, kSilent, kGiveUp, kCleanup, "Dropping the scratch database"},
+      {kDrop, kServer, kNothing, kNoFiles, kSilent, kFinish, kTooLate, "Deleting the database"},
       {kPull, kNode, kNothing, kNoFiles, kSilent, kGiveUp, kAtOnce, "Pulling the image of {service} on {node}"},
       {kClaim, kNode, kFiles, kNoFiles, kSilent, kGiveUp, kAtOnce, "Creating {volumes} on {node}"},
       {kConnect, kNode, kDatabase, kNoFiles, kSilent, kGiveUp, kAtOnce, "Checking the dump and the database on {node}"},

@@ -18,6 +18,7 @@
 #include "docker/labels.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
+#include "node/apps/deploy/stops.h"
 #include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/tasks/volumes.h"
@@ -56,7 +57,7 @@ void mark_needed_servers(const AppServices& services, ServiceAdditions& all) {
 }
 
 void add_holds_and_locks(const AdditionFacts& facts, const AppServices& services, ServiceAdditions& all) {
-  const Scales& scales = facts.record.target.scales;
+  const Scales scales = scales_in_effect(facts.record, facts.composition);
   const VolumeUsers users = users_in(facts.composition, facts.app, scales);
   std::map<std::string, std::set<std::string>> locked;
   for (const auto& [name, service] : services) {
@@ -96,6 +97,7 @@ void spare_services(const AdditionFacts& facts, ServiceAdditions& all) {
       continue;
     }
     if (service.labels.contains(kStoppedLabel)) continue;  // the deploy must start it
+    if (service.labels.contains(kOffLabel) != facts.record.stopped.contains(service.name)) continue;
     const bool would_restart =
         (with_settings.contains(service.name) && view->phase == ServicePhase::kRunning && !is_moving(service)) ||
         (addition.labels.contains(kLockLabel) && restarts_for_login(service, facts.docker.tasks));
@@ -126,6 +128,20 @@ void withhold_tasks(const AdditionFacts& facts, const AppServices& services, Ser
   }
 }
 
+// A service keeps its fingerprint, so that one whose work is done does not run again after a start.
+void stop_services(const AppRecord& record, const AppServices& services, ServiceAdditions& all) {
+  for (const auto& [name, service] : services) {
+    if (!record.stopped.contains(name) || service.is_idle()) continue;
+    ServiceAddition& addition = all.at(name);
+    addition.labels[kOffLabel] = "true";
+    if (service.is_global()) {
+      addition.constraints.insert(addition.constraints.begin(), kOffConstraint);
+    } else {
+      addition.without_tasks[""] = {};
+    }
+  }
+}
+
 // A new service may get the volume, the port or the host of one that the version no longer has.
 bool may_take_over(const AppService& service) {
   return !service.mounts.empty() || !service.ports.empty() || service.labels.contains(compose::kHttpsLabel);
@@ -142,6 +158,7 @@ ServiceAdditions additions_for(const AdditionFacts& facts) {
   add_holds_and_locks(facts, services, all);
   spare_services(facts, all);
   withhold_tasks(facts, services, all);
+  stop_services(facts.record, services, all);
   return all;
 }
 
@@ -150,7 +167,7 @@ RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole,
   const AppServices services = read_services(composition);
   const bool is_deploy = record.stage != AppStage::kWhole;
   const bool has_new_volumes = desired.empty_volumes && desired.empty_volumes->request == record.request;
-  const Scales& scales = record.target.scales;
+  const Scales scales = scales_in_effect(record, composition);
   RolloutPlan plan{changing_services(record, whole, running)};
   bool has_retiring = false;
   std::map<std::string, ServicePhase> phases;

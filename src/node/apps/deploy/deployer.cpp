@@ -178,7 +178,7 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
   if (const AppRecord* record = observed_.record(app)) {
     view.record = with_hosts(with_done_services(*record, view.services), view.services);
     const SecretVersions* versions = desired_.secret_versions(app);
-    view.secrets = versions == nullptr ? record->secrets : *versions;
+    view.secrets = versions == nullptr ? record->secrets : accepted(app).staged.in_effect(*versions);
     view.is_filling = !filling_services(volumes_, observed_.docker(), app).empty();
     VolumeUsers users = users_in(observed_.docker().services, app);
     std::erase_if(users, [&](const VolumeUser& each) { return std::ranges::count(record->services, each.name) == 0; });

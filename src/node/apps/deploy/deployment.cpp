@@ -6,6 +6,7 @@
 #include "app/admission/admission.h"
 #include "app/admission/image_fit.h"
 #include "app/compat/compose.h"
+#include "app/missing_secrets.h"
 #include "app/parameters.h"
 #include "app/versions/migrations.h"
 #include "app/volumes/digests.h"
@@ -281,6 +282,18 @@ Result<Rendering, AppProblem> AppDeployment::render_next_part(const std::string&
   return rendering;
 }
 
+// A command may have staged some of them since `staged` was read, and so that is read again.
+Task<Result<SecretVersions>> AppDeployment::secrets_in_effect(std::string app, std::set<std::string> keys,
+                                                              StagedSecrets staged) {
+  Result<SecretVersions> current = co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, keys);
+  if (!current.ok() || keys.empty()) co_return current;
+  const Result<Stored<AppChanges>> stored = co_await kDesiredApp.of(app).read(parts_.store);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  if (stored->value.value_or(AppChanges()).accepted.staged != staged)
+    co_return Failure{std::string("its secrets are being changed")};
+  co_return staged.in_effect(std::move(*current));
+}
+
 Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, DesiredApp desired, AppRecord record,
                                                                bool is_stopped) {
   const std::string name = record.target.version;
@@ -300,13 +313,10 @@ Task<Result<AppRecord, DeploymentError>> AppDeployment::deploy(std::string app, 
   CO_TRY(co_await add_listing(app, *loaded, record));
   avoid_unfit_nodes(loaded->composition, *version.architectures, parts_.observed.docker().nodes);
   mark_restarts(loaded->composition, record.target.restarts);
-  std::set<std::string> keys;
-  for (const auto& [key, secret] : composition.secrets) {
-    if (!version.secrets.contains(secret.parameter)) keys.insert(secret.parameter);
-  }
+  std::set<std::string> keys = parameters_of(composition);
+  std::erase_if(keys, [&](const std::string& key) { return version.secrets.contains(key); });
   const bool needs_database = loaded->listed && loaded->listed->database && keys.contains(kDatabaseSecret);
-  Result<SecretVersions> current =
-      co_await read_secret_versions(parts_.client, parts_.settings.cluster, app, std::move(keys));
+  Result<SecretVersions> current = co_await secrets_in_effect(app, std::move(keys), desired.staged);
   if (!current.ok()) co_return Failure{retryable(current.error().message)};
   if (needs_database && !current->contains(kDatabaseSecret)) {
     const std::string problem = parts_.database_problem(app);

@@ -101,6 +101,7 @@ class AppDeployment {
   Result<Rendering, AppProblem> render_next_part(const std::string& app, const Loaded& loaded,
                                                  const DesiredApp& desired, const SecretVersions& secrets,
                                                  bool is_stopped, AppRecord& record) const;
+  Task<Result<SecretVersions>> secrets_in_effect(std::string app, std::set<std::string> keys, StagedSecrets staged);
   Task<Result<std::string, DeploymentError>> secret_value(std::string app, NewSecret secret);
   Task<Status<DeploymentError>> fill_in_variables(std::string app, Rendering& rendering);
   Task<Status<DeploymentError>> create_secrets(std::string app, std::vector<NewSecret> secrets);

@@ -162,7 +162,8 @@ std::vector<Json> needed_pulls(const std::string& app, const AppRecord& record, 
   for (const Service& service : docker.services) {
     if (service.app != app || !services.contains(service.name)) continue;
     const AppService& next = services.at(service.name);
-    if (!stops_before_new_tasks(service.name, next, record.target.scales)) continue;
+    if (record.stopped.contains(service.name) || !stops_before_new_tasks(service.name, next, record.target.scales))
+      continue;
     const Labels labels = pull_labels(app, record, version, service.name);
     const std::set<std::string> ids = nodes_with_other_image(service, next.image, docker);
     for (const SwarmNode& node : docker.nodes) {

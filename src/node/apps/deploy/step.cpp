@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "node/apps/deploy/rollback.h"
+#include "node/apps/deploy/stops.h"
 #include "node/apps/runs/start_order.h"
 #include "node/apps/runs/unfinished_runs.h"
 
@@ -125,14 +126,15 @@ AppStep succeeded(AppRecord record, int64_t now) {
   AppPhase phase = AppPhase::kRolledBack;
   record.retries = 0;
   record.waits.reset();
-  record.changed.clear();
+  const bool has_run = !record.stopped.is_whole();  // or else its start tries the version
+  if (has_run) record.changed.clear();
   record.reverted.clear();
   std::erase_if(record.done, [&](const DoneService& each) {
     return !record.fingerprints.contains(each.name) || record.fingerprints.at(each.name) != each.fingerprint;
   });
   if (!is_rolled_back && record.phase != AppPhase::kRollingBack) {
     phase = AppPhase::kRunning;
-    record.good = record.target;
+    if (has_run) record.good = record.target;
     forget_failure(record);
   }
   return {AppMove::kPrune, set_record_phase(std::move(record), phase, now).next};
@@ -356,7 +358,7 @@ bool rolls_out_requested_secret(const AppView& view) {
   const AppRecord& record = *view.record;
   return record.phase == AppPhase::kDeploying && record.stage == AppStage::kWhole && !record.deploy.empty() &&
          record.target == view.desired->target() && !view.desired->migrates && record.secrets == view.secrets &&
-         !replaced_secrets(record).empty();
+         record.stopped == view.desired->stopped && !replaced_secrets(record).empty();
 }
 
 // Returns whether a version that timed out is running now. A service with an alarm stays failed.
@@ -424,11 +426,20 @@ AppStep plain_step(const AppView& view) {
     record.is_requested = true;
     record.retries = 0;
     if (desired.empty_volumes && desired.empty_volumes->request == desired.request) record.done.clear();
-    record.stage = desired.migrates && !view.is_stopped ? AppStage::kDependencies : AppStage::kWhole;
+    const bool may_migrate = !view.is_stopped && !desired.stopped.is_whole();
+    record.stage = desired.migrates && may_migrate ? AppStage::kDependencies : AppStage::kWhole;
+    record.stopped = due_stops(view, record.stopped);
     return deploy(std::move(record), desired.target(), AppPhase::kDeploying, view.now);
   }
   const AppRecord& record = *view.record;
   const auto is_current = [&](const ServiceView& each) { return is_rendered(record, each); };
+  const bool is_back = record.phase == AppPhase::kRollingBack || record.phase == AppPhase::kRolledBack;
+  const AppPhase phase = is_back ? AppPhase::kRollingBack : AppPhase::kDeploying;
+  if (record.request == desired.request && due_stops(view, record.stopped) != record.stopped) {
+    AppRecord next = record;
+    next.stopped = due_stops(view, record.stopped);
+    return deploy(std::move(next), record.target, phase, view.now);
+  }
   if (is_in_progress(record.phase)) return continue_rollout(view);
   if (record.phase == AppPhase::kFailed && runs_after_all(view)) return succeeded(record, view.now);
   if (record.phase == AppPhase::kFailed && is_due_for_retry(view)) return retry(record, view.now);
@@ -440,7 +451,6 @@ AppStep plain_step(const AppView& view) {
   const bool has_new_secret = record.secrets != view.secrets && view.secrets.size() == record.secrets.size();
   if (is_in_docker(record, view.services) && !has_new_secret && !has_new_listing)
     return std::ranges::all_of(view.services, is_current) ? AppStep{} : AppStep{AppMove::kPrune, record};
-  const AppPhase phase = record.phase == AppPhase::kRolledBack ? AppPhase::kRollingBack : AppPhase::kDeploying;
   return deploy(with_starting_point(record, view.services), record.target, phase, view.now);
 }
 
@@ -541,7 +551,8 @@ void note_rendering(AppRecord& record, const Rendering& rendering) {
     changes = true;
   }
   // A deploy that changes nothing asks whether everything runs.
-  if (is_whole && !changes && !record.waits && record.phase == AppPhase::kDeploying) record.excused.clear();
+  if (is_whole && !changes && !record.waits && record.phase == AppPhase::kDeploying && record.stopped.is_none())
+    record.excused.clear();
   if (is_whole)
     std::erase_if(record.fingerprints, [&](const auto& each) { return !rendering.fingerprints.contains(each.first); });
   record.deploy = rendering.deploy;

@@ -145,6 +145,9 @@ std::optional<Change> change_of(const DataJob& job) {
   } else if (request.kind == DataJobKind::kDelete || (request.kind == DataJobKind::kErase && !job.is_automatic)) {
     change.action = "delete";
     change.detail = "the volume " + request.volume;
+  } else if (request.kind == DataJobKind::kPurge) {
+    change.action = "delete";
+    change.detail = "its data";
   }
   return change.action.empty() ? std::nullopt : std::optional(change);
 }

@@ -35,7 +35,7 @@ bool has_ordered_work(const QueueEntry& entry) {
   if (entry.job != nullptr && (entry.job->is_automatic || entry.job->has_replaced)) return false;
   using enum DataJobKind;
   return entry.data->kind == kBackup || entry.data->kind == kRestore || entry.data->kind == kDelete ||
-         entry.data->kind == kErase;
+         entry.data->kind == kErase || entry.data->kind == kPurge;
 }
 
 bool share_an_app(const DataRequest& one, const DataRequest& other) {

@@ -48,12 +48,13 @@ RunView RunKeeper::view(const DataRuns& data, RunRequests requests) const {
     app.version = record.target.version;
     app.request = record.request;
     for (const ServiceView& each : parts_.observed.services(name)) {
-      if (each.version == app.version)
-        app.services[each.name] = {each.schedule, whole_seconds(each.timeout), each.retries};
+      const std::string schedule = record.stopped.contains(each.name) ? "" : each.schedule;
+      if (each.version == app.version) app.services[each.name] = {schedule, whole_seconds(each.timeout), each.retries};
     }
     app.is_settled = is_settled(record.phase, !app.services.empty()) && !stops[name].is_held;
-    app.is_good = app.is_settled && !app.services.empty() && record.good.version == app.version &&
-                  !stops[name].is_half_restored();
+    // A stopped application must forget its schedules, or its start would find their runs overdue.
+    app.is_good = app.is_settled && !app.services.empty() &&
+                  (record.good.version == app.version || record.stopped.is_whole()) && !stops[name].is_half_restored();
     if (record.stage == AppStage::kMigrations) app.migrations = due_migrations(name, record, book());
   }
   return view;

@@ -20,6 +20,7 @@ AppState state_of(const AppReport& report, AppPhase phase) {
     case AppPhase::kRollingBack:
       return AppState::kDeploying;
     case AppPhase::kRunning:
+      if (!report.stopped.is_none() && report.desired() == 0) return AppState::kStopped;
       return report.running() < report.desired() ? AppState::kDegraded : AppState::kRunning;
     case AppPhase::kRolledBack:
       return AppState::kRolledBack;
@@ -63,6 +64,7 @@ AppReport report_of(const std::string& name, const DesiredApp& desired, const Ap
   report.kept_services = record.kept.value_or(std::set<std::string>());
   report.scales = record.target.scales;
   report.restarts = record.target.restarts;
+  report.stopped = record.stopped;
   if (desired.maintenance) report.maintenance_id = desired.maintenance->change.id;
   if (desired.maintenance && desired.maintenance->is_on) report.maintenance = desired.maintenance->change;
   for (const auto& [key, version] : record.kept_secrets) report.rejected_secrets.insert(key);

@@ -90,7 +90,7 @@ std::set<std::string> held_routes(const std::vector<Service>& services, const st
   std::set<std::string> names;
   for (const Service& service : services) {
     if (!is_public(service) || !apps.contains(service.app) || service.update.order == UpdateOrder::kStartFirst ||
-        (service.replicas == 0 && !service.is_global()))
+        (service.replicas == 0 && !service.is_global()) || service.labels.contains(kOffLabel))
       continue;
     for (const compose::PublicHost& host : hosts_in(service.labels)) names.insert(host.name);
   }

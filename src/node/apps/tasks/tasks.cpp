@@ -312,6 +312,16 @@ void warn_of_ended_server(ServiceView& view, const std::string& app) {
   view.commands[warning_code::kServerDone] = fmt::format("terrace apps restart {} {}", app, view.name);
 }
 
+// Neither its alarm nor its earlier crashes say anything about a service that is stopped.
+ServiceView as_stopped(ServiceView view) {
+  if (view.running == 0) view.phase = ServicePhase::kStopped;
+  view.desired = 0;
+  view.alarm.clear();
+  view.watch = Duration{0};
+  view.crash_loop.reset();
+  return view;
+}
+
 ServiceView view_of(const Service& service, const TaskIndex& index, Duration now) {
   const Labels& labels = service.labels;
   const Tasks tasks(service, index, now);
@@ -364,6 +374,8 @@ ServiceView view_of(const Service& service, const TaskIndex& index, Duration now
     view.desired = label_number(labels, kDoneLabel);
     view.has_ended_tasks = true;
   }
+  view.finishes = labels.contains(kFinishesLabel);
+  if (view.phase == ServicePhase::kStarting && labels.contains(kOffLabel)) return as_stopped(std::move(view));
   if (view.phase == ServicePhase::kStarting) set_phase(view, service, tasks, now);
   add_progress(view, service, tasks, now);
   if (looks_like_server(service, tasks.slots())) warn_of_ended_server(view, service.app);

@@ -91,6 +91,7 @@ Result<std::vector<std::string>> run_constraints(const DockerView& docker, const
   const VolumeUsers users = users_in(docker.services, service.app);
   const VolumeUser* user = find_user(users, service.name);
   std::vector<std::string> constraints = service.own_constraints();
+  std::erase(constraints, kOffConstraint);
   if (user == nullptr) return constraints;
   const std::optional<Place> first = first_place(*user, ledger);
   if (!first || has_copy_that(*user, ledger, *first, &VolumeCopy::is_lost))

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/shell.h"
+#include "node/apps/deploy/stops.h"
 #include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/known_data.h"
 
@@ -68,7 +69,7 @@ Result<VolumeLedger, RolloutRefusal> unless_cut_off(const VolumeView& view, cons
 
 PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
                                    const AppRecord& record) {
-  PlacementRequest request{app, users_in(composition, app, record.target.scales)};
+  PlacementRequest request{app, users_in(composition, app, scales_in_effect(record, composition))};
   if (record.phase != AppPhase::kDeploying) return request;
   // The consent ends with its rollout. A new swarm deploys the same request again.
   if (desired.empty_volumes && desired.empty_volumes->request == record.request && record.is_requested)
