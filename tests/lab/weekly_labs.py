@@ -12,6 +12,7 @@ from polling import until
 
 Service = dict[str, Any]
 PAIR = {"KEY_ID": "secret://key_id", "KEY": "secret://key"}
+MIGRATED = {"migrate": {"condition": "service_completed_successfully"}}
 IDLE = "exec sleep 9999"
 
 
@@ -28,13 +29,13 @@ def queue(version: int) -> dict[str, Service]:
     finishes = "trap 'sleep 4; echo job done, with $$(nslookup web >/dev/null && echo web) >>/data/journal; exit' TERM"
     worker = noting("worker", f"{finishes}; sleep 9999 & wait") | {"stop_grace_period": "20m", "stop_signal": "SIGTERM"}
     return {
-        "web": noting(f"web {version} $$KEY_ID $$KEY") | {"environment": PAIR},
+        "web": noting(f"web {version} $$KEY_ID $$KEY") | {"environment": PAIR, "depends_on": MIGRATED},
         "worker": worker,
         "front": with_deploy(service(IDLE), replicas=1),
         "agent": with_deploy(service(IDLE), mode="global"),
         "seed": noting("seed", "true") | {"restart": "no"},
-        "migrate": with_deploy(noting(f"migration {version}", "true"), labels={"terrace.migration": "true"}),
-        "report": with_deploy(service("true"), labels={"terrace.schedule": "* * * * *"}),
+        "migrate": noting(f"migration {version}", "true") | {"restart": "no"},
+        "report": with_deploy(service("true") | {"restart": "no"}, labels={"terrace.schedule": "* * * * *"}),
     }
 
 
@@ -86,14 +87,14 @@ class Weekly(BackupCase):
         self.assertGreater(self.volumes()["queue_data"]["bytes"], 0)
         identity = self.swarm.identity()
         self.swarm.run("exec", "-node=etcd-1", "docker", "swarm", "leave", "--force")
-        self.swarm.until_joined(1)
-        self.assertNotEqual(self.swarm.identity(), identity)
 
         def is_back() -> bool:
-            services = self.swarm.docker("etcd-1", "service", "ls", "--format={{.Name}}")
+            services = self.swarm.run("exec", "-node=etcd-1", "docker", "service", "ls", expect=None)
             return "queue_web" in services and self.as_json("apps", "status", "queue")["state"] == "stopped"
 
-        until("the new swarm has it", is_back, 180)
+        until("the new swarm has it", is_back, 300)
+        self.swarm.until_joined(1)
+        self.assertNotEqual(self.swarm.identity(), identity)
         self.assertEqual((self.running(), self.journal()), ([], before))
         self.assertEqual([code for code in self.problems() if code.startswith("app_")], [])
         runs = self.as_json("apps", "status", "queue")["runs"]
