@@ -14,7 +14,7 @@ bool fills_tail(const std::vector<LogLine>& lines, uint64_t tail) {
   std::map<std::string, uint64_t> counts;
   constexpr size_t kPartBytes = 16U << 10U;
   return std::ranges::any_of(lines, [&](const LogLine& line) {
-    return (counts[line.request ? "" : line.task] += 1 + (line.text.size() / kPartBytes)) >= tail;
+    return (counts[stream_of(line)] += 1 + (line.text.size() / kPartBytes)) >= tail;
   });
 }
 
@@ -28,7 +28,7 @@ void select_lines(const LogRequest& request, std::vector<LogLine>* lines) {
   for (auto line = lines->rbegin(); line != lines->rend(); ++line) {
     const Duration time = aws::parse_timestamp(line->time).value_or(since);
     if (time < since || time >= until || !RE2::PartialMatch(line->text, pattern)) continue;
-    if (++counts[line->request ? "" : line->task] <= request.tail) kept.push_back(std::move(*line));
+    if (++counts[stream_of(*line)] <= request.tail) kept.push_back(std::move(*line));
   }
   lines->assign(std::make_move_iterator(kept.rbegin()), std::make_move_iterator(kept.rend()));
 }

@@ -114,8 +114,8 @@ bool lacks_value(const std::string& kind, const std::string& text) {
 
 // The flags of docker compose that have another name here.
 constexpr std::pair<std::string_view, std::string_view> kDockerFlags[] = {
-    {"d", "detach"}, {"f", "follow"},          {"file", "f"},         {"n", "tail"},
-    {"p", "name"},   {"project-name", "name"}, {"y", "auto-approve"}, {"yes", "auto-approve"}};
+    {"d", "detach"},          {"file", "f"},         {"n", "tail"},          {"p", "name"},
+    {"project-name", "name"}, {"y", "auto-approve"}, {"yes", "auto-approve"}};
 
 }  // namespace
 

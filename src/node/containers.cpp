@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/json_fields.h"
+#include "node/apps/output/input_pages.h"
 #include "node/runtime/background_task.h"
 #include "node/swarm/swarm_documents.h"
 #include "node/swarm/task_database.h"
+#include "node/worker/input_server.h"
 #include "node/worker/output_server.h"
 #include "node/worker/request_log_server.h"
 #include "node/worker/volume_paths_server.h"
@@ -56,20 +58,26 @@ Containers::Containers(const Parts& parts)
                  [this](const DiskOrder& order) { disk_.obey(order); }},
              SwarmPolicy{}, parts.settings.instance, parts.settings.address),
       departures_(parts.client, parts.effects.clock, docker_, parts.settings.cluster, log_),
-      exporter_(Exporter::Parts{parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files,
-                                parts.tls, parts.settings.address, parts.settings.role,
-                                NodePaths(parts.root).state + "/metrics/targets.json",
-                                [this] { return metrics_text(parts_.node); }, [this] { return status_text(); },
-                                [this](PageRequest request) {
-                                  return serve_request_logs(docker_, parts_.etcd, parts_.endpoints(),
-                                                            parts_.settings.instance, std::move(request));
-                                },
-                                [this](PageRequest request) {
-                                  return serve_output(docker_, parts_.effects.clock, parts_.root, parts_.etcd,
-                                                      parts_.endpoints(), std::move(request));
-                                },
-                                [this](PageRequest request) { return serve_volume_paths(docker_, std::move(request)); },
-                                [this] { return probes_.ingress_address(); }, registry_, log_}),
+      exporter_(Exporter::Parts{
+          parts.effects.loop, parts.effects.network, parts.effects.network, parts.effects.files, parts.tls,
+          parts.settings.address, parts.settings.role, NodePaths(parts.root).state + "/metrics/targets.json",
+          [this] { return metrics_text(parts_.node); }, [this] { return status_text(); },
+          [this](PageRequest request) {
+            return serve_request_logs(docker_, parts_.etcd, parts_.endpoints(), parts_.settings.instance,
+                                      std::move(request));
+          },
+          [this](PageRequest request) {
+            return serve_output(docker_, parts_.effects.clock, parts_.root, parts_.etcd, parts_.endpoints(),
+                                std::move(request));
+          },
+          [this](PageRequest request) {
+            return serve_input(docker_, parts_.effects.network, parts_.etcd, parts_.endpoints(), std::move(request));
+          },
+          [this](PageRequest request) {
+            return serve_input_page(store_, parts_.etcd, parts_.endpoints(), std::move(request));
+          },
+          [this](PageRequest request) { return serve_volume_paths(docker_, std::move(request)); },
+          [this] { return probes_.ingress_address(); }, registry_, log_}),
       disk_(DataDisk::Parts{parts.effects.loop, parts.effects.files, processes_, docker_, log_, parts.root,
                             data_disk_program(parts), [this] { return proxy_ && proxy_->is_running(); },
                             [this] { follow_disk(); }, check_unused, &finisher_}) {
@@ -103,6 +111,7 @@ Task<void> Containers::run() {
     parts_.effects.loop.spawn(pause_.run());
     parts_.effects.loop.spawn(overlay_.run());
     parts_.effects.loop.spawn(keep_room_for_tasks());
+    parts_.effects.loop.spawn(prune_input_volumes(parts_.effects.loop, docker_));
   }
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
                                           proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,

@@ -54,6 +54,8 @@ Task<Page> Exporter::page(PageRequest request) const {
   if (request.path == kIngressPath) co_return co_await parts_.ingress_address();
   if (request.path == kRequestLogsPath && parts_.role == "worker") co_return co_await parts_.request_logs(request);
   if (request.path == kOutputPath) co_return co_await parts_.run_output(request);
+  if (request.path == kInputPath) co_return co_await parts_.run_input(request);
+  if (request.path == kInputPagePath && parts_.role == "etcd") co_return co_await parts_.input_page(request);
   if (request.path == kVolumePathsPath) co_return co_await parts_.volume_paths(request);
   if (request.path != "/metrics/etcd" || parts_.role != "etcd") co_return Page{};
   if (etcd_.empty()) co_return Page{503, "text/plain", "etcd does not respond\n"};

@@ -31,6 +31,8 @@ class Exporter {
     std::function<std::string()> status;
     HttpServer::SlowAnswer request_logs;
     HttpServer::SlowAnswer run_output;
+    HttpServer::SlowAnswer run_input;
+    HttpServer::SlowAnswer input_page;
     HttpServer::SlowAnswer volume_paths;
     std::function<Task<Page>()> ingress_address;
     SwarmRegistry& registry;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "records/etcd_recovery.h"
+#include "records/run_input.h"
 
 namespace terrace::inline records {
 
@@ -112,6 +113,14 @@ const Record<OutputRequest> kOutputRequest = declare_record<OutputRequest>(
     "etcd/apps/runs/{APP}/requests/{ID}.json", 4 * kKiB, "a request for a run's output", kDelete, RecordKind::kPassing);
 const Record<OutputPage> kOutputPage = declare_record<OutputPage>(
     "etcd/apps/runs/{APP}/output/{ID}.json", 10 * kMiB, "a page of that output", kDelete, RecordKind::kPassing);
+const Record<std::string> kInputPage = declare_record<std::string>(
+    "etcd/apps/runs/{APP}/input/{ID}", 8 * kMiB, "a page of a run's input", kDelete, RecordKind::kPassing);
+const Record<InputRequest> kInputRequest =
+    declare_record<InputRequest>("etcd/apps/runs/{APP}/input-requests/{ID}.json", 4 * kKiB,
+                                 "a request to store, start or delete that input", kDelete, RecordKind::kPassing);
+const Record<InputAnswer> kInputAnswer =
+    declare_record<InputAnswer>("etcd/apps/runs/{APP}/input-answers/{ID}.json", 16 * kKiB,
+                                "the outcome of that request", kDelete, RecordKind::kPassing);
 const Record<DigestRequest> kDigestRequest =
     declare_record<DigestRequest>("etcd/apps/runs/{APP}/tags/{ID}.json", 256 * kKiB,
                                   "a deploy's request for the digests of tags", kDelete, RecordKind::kPassing);

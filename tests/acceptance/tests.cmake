@@ -9,7 +9,7 @@ set(quick_tests
 # These mostly wait for timers, and are in the pool "waiting" (scheduling.cmake).
 set(waiting_tests terraced lab lab_systemd containers apps partition configuration node_policies ignition
   forged_keys etcd_upgrade capacity delays late_answers roll interrupt menu database database_faults ci projects
-  run_output cancel changes pulls image_volumes)
+  run_input run_output cancel changes pulls image_volumes)
 # Each case of these is a test of its own, acceptance/NAME/CASE.
 set(split_tests terraced lab containers partition apps)
 # These take the longest, and start first.

@@ -117,6 +117,15 @@ class Swarm(lab.Lab):
         """Returns the node's process that has a path of the node in this option: by default, dockerd."""
         return max(processes_with("cmdline", f"\0{option}={self.folder_of(node)}/"))
 
+    def peak_memory(self) -> dict[str, int]:
+        """Returns the most KiB that each node's agent has had in memory."""
+
+        def peak(node: str) -> int:
+            agent = max(processes_with("cmdline", f"\0run\0-root={self.folder_of(node)}/"))
+            return int(pathlib.Path(f"/proc/{agent}/status").read_text().split("VmHWM:")[1].split()[0])
+
+        return {node: peak(node) for node in self.all_nodes()}
+
     def containers(self):
         """Returns the container status of each reachable node, by name."""
         return {

@@ -37,6 +37,7 @@ class RunOutput(AppsCase):
         command = subprocess.Popen(
             [lab.TERRACE, *words, "--", "sh", "-c", script],
             env=lab.environment(),
+            stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             bufsize=0,
@@ -73,9 +74,9 @@ class RunOutput(AppsCase):
         self.assertEqual(self.swarm.run("exec", old, "apps", "run", "-cluster=lab", "shop", "web", "echo", "a"), "a\n")
 
         self.assert_delivers("seq 3000000", numbers(3000000))
-        before = self.peaks()
+        before = self.swarm.peak_memory()
         self.assert_delivers(f"yes {LINE.decode().strip()} | head -n 2500000", LINE * 2500000)
-        after = self.peaks()
+        after = self.swarm.peak_memory()
         print(f"The agents' peak memory in KiB: {before}, and after 100 MB {after}", flush=True)
         self.assertLess(max(after[node] - before[node] for node in after), 20 << 10)
 
@@ -84,13 +85,6 @@ class RunOutput(AppsCase):
             shutil.copyfileobj(command.stdout, nowhere)
         self.assertEqual(command.wait(timeout=300), 1)
         self.assertIn(b"limit", command.stderr.read())
-
-    def peaks(self) -> dict[str, int]:
-        def peak(node: str) -> int:
-            agent = max(swarm.processes_with("cmdline", f"\0run\0-root={self.swarm.folder_of(node)}/"))
-            return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{agent}/status").read_text())[0])
-
-        return {node: peak(node) for node in self.swarm.all_nodes()}
 
     def test_a_new_leader_goes_on_and_a_lost_node_is_an_error(self) -> None:
         self.begin_shop("-size=3")

@@ -7,6 +7,7 @@
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
+#include "cluster/apps/match_context.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {
@@ -20,7 +21,9 @@ constexpr Duration kClockTolerance = std::chrono::minutes(1);
 
 class LogListing {
  public:
-  LogListing(Apps& apps, const LogOptions& options) : apps_(apps), options_(options) {}
+  LogListing(Apps& apps, const LogOptions& options) : apps_(apps), options_(options) {
+    if (options.context) context_.emplace(options.pattern, options.context->before, options.context->after);
+  }
 
   Status<> run(const std::string& app, const std::string& name) {
     if (options_.requests) return show_requests(app, name);
@@ -52,10 +55,7 @@ class LogListing {
     const AppsReport report = TRY(apps_.report());
     app_ = TRY(apps_.report_of(report, app));
     if (!service.empty()) TRY(find_service(app_, service));
-    LogRequest request = selection(options_.tail);
-    request.service = service;
-    request.requests = true;
-    LogReader reader(apps_, std::move(request));
+    LogReader reader(apps_, request_for(service));
     LogResponse first = TRY(reader.next());
     if (first.lines.empty() && first.error.empty())
       apps_.reporter.note(fmt::format("The proxies have no matching request to {}.", app));
@@ -66,11 +66,18 @@ class LogListing {
     return {app_.name, "", static_cast<uint64_t>(tail), options_.since, "", options_.until, options_.pattern};
   }
 
-  // CloudWatch does not search, so show() does.
-  LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
-    LogRequest request = selection(app::is_search(selection(0)) ? kMaxLogLines : options_.tail);
+  // CloudWatch does not search, so show() does. A context needs the lines that don't match, too.
+  LogRequest request_for(const std::string& service) const {
+    const bool needs_all = context_ || (app::is_search(selection(0)) && !options_.requests);
+    LogRequest request = selection(needs_all ? kMaxLogLines : std::max(options_.tail, 1));
     request.service = service;
-    LogReader reader(apps_, std::move(request));
+    request.requests = options_.requests;
+    if (context_) request.pattern.clear();
+    return request;
+  }
+
+  LogReader reader_of(const std::string& service, bool is_in_group, LogGroupReader::Services services) {
+    LogReader reader(apps_, request_for(service));
     if (is_in_group) reader.use_group(sources_.group, std::move(services));
     return reader;
   }
@@ -114,28 +121,23 @@ class LogListing {
   }
 
   Status<> show(LogReader& reader, LogResponse response) {
-    size_t width = 0;
+    if (context_ && response.is_cut && !reader.uses_group()) TRY(add_earlier_lines(reader.service(), response));
+    bool has_lines = false;
     for (int tail = options_.tail;; tail = kMaxLogLines) {
-      if (app::is_search(selection(tail))) app::select_lines(selection(tail), &response.lines);
-      for (const LogLine& line : response.lines) {
-        if (line.request) width = std::max(width, line.task.size());  // the columns of requests are aligned at once
-      }
-      for (const LogLine& line : response.lines) {
-        width = std::max(width, line.task.size());
-        show_line(line, width);
-      }
+      has_lines |= !response.lines.empty();
+      const bool has_filled_tail =
+          context_ ? show_context(std::move(response.lines), tail) : show_tail(std::move(response.lines), tail);
       if (response.is_cut) {
         apps_.reporter.note_once(
             fmt::format("Lines may be left out: one read takes the last {} of a task, and 1 MiB from the nodes. "
                         "To see more of a service, name it.",
                         count_text(kMaxLogLines, "line")));
-      } else if (tail == LogOptions().tail &&
-                 (reader.has_filled_group_tail() || app::fills_tail(response.lines, tail))) {
+      } else if (tail == LogOptions().tail && (reader.has_filled_group_tail() || has_filled_tail)) {
         apps_.reporter.note(
             fmt::format("Lines before the last {} are left out. To see more, add -tail={}.", tail, kMaxLogLines));
       }
       // A node that is down must not end the following of the others.
-      if (!response.error.empty() && (!options_.follows || width == 0))
+      if (!response.error.empty() && (!options_.follows || !has_lines))
         return fail_with(Error::kOther, fmt::format("Not all logs of {} can be read", app_.name), response.error + ".");
       if (!options_.follows) return {};
       if (!response.error.empty()) apps_.reporter.note_once("Lines may be left out: " + response.error + ".");
@@ -144,18 +146,74 @@ class LogListing {
     }
   }
 
-  void show_line(const LogLine& line, size_t width) {
+  // The nodes send only the newest MiB, but search more. So this reads backwards, as far as the matches need it.
+  Status<> add_earlier_lines(const std::string& service, LogResponse& response) {
+    LogRequest search = request_for(service);
+    search.pattern = options_.pattern;
+    search.tail = options_.tail;
+    const LogResponse found = TRY(LogReader(apps_, search).next());
+    std::vector<LogLine>& lines = response.lines;
+    if (!found.error.empty()) response.error = found.error;
+    while (!lines.empty() && context_->needs_earlier_lines(lines, found.lines)) {
+      // The limit may have cut between lines of the same time.
+      const auto kept = std::ranges::upper_bound(lines, lines.front().time, {}, &LogLine::time);
+      if (kept == lines.end()) break;
+      LogRequest request = request_for(service);
+      request.until = kept->time;
+      const LogResponse earlier = TRY(LogReader(apps_, request).next());
+      if (!earlier.error.empty()) response.error = earlier.error;
+      if (earlier.lines.empty() || earlier.lines.front().time >= lines.front().time) break;
+      lines.insert(lines.erase(lines.begin(), kept), earlier.lines.begin(), earlier.lines.end());
+    }
+    const bool lacks_match = !found.lines.empty() && (lines.empty() || found.lines.front().time < lines.front().time);
+    response.is_cut = found.is_cut || lacks_match;
+    return {};
+  }
+
+  // These two return whether `tail` may have left out lines.
+  bool show_tail(std::vector<LogLine> lines, int tail) {
+    if (app::is_search(selection(tail)) || tail == 0) app::select_lines(selection(tail), &lines);
+    align_requests(lines);
+    for (const LogLine& line : lines) show_line(line, std::nullopt);
+    return app::fills_tail(lines, tail);
+  }
+
+  bool show_context(std::vector<LogLine> lines, int tail) {
+    LogRequest times = request_for("");
+    times.tail = lines.size();
+    app::select_lines(times, &lines);
+    align_requests(lines);
+    for (const MatchContext::Line& each : context_->select(std::move(lines), tail)) {
+      if (std::exchange(has_group_, true) && each.begins_group) apps_.reporter.say("--");
+      show_line(each.line, each.is_match);
+    }
+    return context_->has_skipped();
+  }
+
+  // The columns of requests are aligned at once.
+  void align_requests(const std::vector<LogLine>& lines) {
+    for (const LogLine& line : lines) {
+      if (line.request) width_ = std::max(width_, line.task.size());
+    }
+  }
+
+  void show_line(const LogLine& line, std::optional<bool> is_match) {
     constexpr size_t kToMilliseconds = 23;
     nlohmann::ordered_json json{{"task", line.task}, {"text", line.text}, {"time", line.time}};
     if (line.request) json["request"] = json_of(*line.request);
+    if (is_match) json["match"] = *is_match;
+    width_ = std::max(width_, line.task.size());
     const std::string time = options_.shows_times || line.request ? line.time.substr(0, kToMilliseconds) + "Z " : "";
-    apps_.reporter.event(json, fmt::format("{}{:<{}} | {}", time, line.task, width, line.text));
+    apps_.reporter.event(json, fmt::format("{}{:<{}} | {}", time, line.task, width_, line.text));
   }
 
   Apps& apps_;
   const LogOptions& options_;
   AppReport app_;
   LogSources sources_;
+  std::optional<MatchContext> context_;
+  size_t width_ = 0;        // of the tasks' names
+  bool has_group_ = false;  // a match was shown with its context
 };
 
 }  // namespace
@@ -235,12 +293,16 @@ Result<LogResponse> LogReader::read_from_leader() {
     return LogResponse{{}, "These credentials are not allowed to request logs from the nodes"};
   LogResponse response = TRY(std::move(answer));
   response.is_cut |= app::fills_tail(response.lines, kMaxLogLines);
-  // The overlap of the next requests must not bring back what -tail has left out.
-  if (returned_.empty() && request_.requests && !response.lines.empty()) first_time_ = response.lines.front().time;
   // Equal lines of one response are all new.
   std::erase_if(response.lines, [&](const LogLine& each) {
-    return each.time < first_time_ || returned_.contains({each.time, each.task, each.text});
+    return each.time < floors_[app::stream_of(each)] || returned_.contains({each.time, each.task, each.text});
   });
+  // The overlap of the next requests must not bring back what -tail has left out. Only requests can arrive late.
+  if (!std::exchange(has_read_leader_, true)) {
+    request_.tail = kMaxLogLines;
+    for (const LogLine& each : response.lines)
+      floors_[app::stream_of(each)] = each.request ? response.lines.front().time : each.time;
+  }
   for (const LogLine& each : response.lines) returned_.emplace(each.time, each.task, each.text);
   if (!returned_.empty()) continue_after(std::get<0>(*returned_.rbegin()));
   return response;
@@ -250,7 +312,6 @@ Result<LogResponse> LogReader::read_from_leader() {
 void LogReader::continue_after(const std::string& newest) {
   const std::optional<Duration> time = aws::parse_timestamp(newest);
   if (!time) return;
-  request_.tail = kMaxLogLines;
   request_.since = rfc3339(*time - kOverlap);
   while (!returned_.empty() && std::get<0>(*returned_.begin()) < request_.since) returned_.erase(returned_.begin());
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -33,6 +34,7 @@ class LogReader {
   void use_group(const std::string& group, LogGroupReader::Services services);
   // For the response of the swarm leader.
   void set_timeout(Duration timeout) { asking_.timeout = timeout; }
+  const std::string& service() const { return request_.service; }
   bool uses_group() const { return group_.has_value(); }
   bool has_filled_group_tail() const { return group_ && group_->has_filled_tail(); }
 
@@ -51,8 +53,9 @@ class LogReader {
   Asking asking_{"the logs"};
   std::optional<LogGroupReader> group_;
   bool has_read_group_ = false;
+  bool has_read_leader_ = false;
   std::set<std::tuple<std::string, std::string, std::string>> returned_;  // recent lines: time, task, text
-  std::string first_time_;                                                // of the first request that was returned
+  std::map<std::string, std::string> floors_;  // by app::stream_of(): earlier lines were left out by the first read
 };
 
 // Returns a reader of the output of a run, which begins with its last `lines` lines.
@@ -61,11 +64,18 @@ LogReader run_output(Apps& apps, const LogSources& sources, const Run& run, uint
 LogReader task_output(Apps& apps, const LogSources& sources, const std::string& app, const std::string& task,
                       uint64_t lines);
 
+// The numbers of lines around each match.
+struct LogContext {
+  int before = 0;
+  int after = 0;
+};
+
 struct LogOptions {
-  int tail = 100;
+  int tail = 100;     // may be 0
   std::string since;  // these three as in LogRequest
   std::string until;
   std::string pattern;
+  std::optional<LogContext> context;
   bool requests = false;
   bool shows_times = false;
   bool follows = false;

@@ -69,8 +69,8 @@ Applications::Applications(const Parts& parts)
       publisher_(parts.store, parts.clock, *parts.activity),
       logs_(parts.clock, tasks_, parts.store, parts.docker, observed_,
             RequestLogs(parts.loop, parts.network, parts.random, parts.etcd, endpoint_), parts.log),
-      output_(
-          {parts.loop, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_, observed_, parts.log}),
+      output_({parts.loop, tasks_, parts.store, parts.network, parts.random, parts.etcd, endpoint_,
+               parts.settings.address, observed_, parts.log}),
       digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(),
                 parts.settings.cluster, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),

@@ -7,6 +7,7 @@
 
 #include "node/apps/tasks/volume_lock.h"
 #include "records/catalog.h"
+#include "records/run_input.h"
 
 namespace terrace::node {
 
@@ -79,10 +80,10 @@ Task<Status<>> StatusPublisher::publish(AppsReport report, std::function<Usage()
   if (!is_due && current == usage_) co_return Status<>();
   report.usage = current;
   // The command line of 0.4.0 refuses what this list lacks. Later ones tell the agent's version by it.
-  report.features = {"cancel",         "compose_rules", "database_parts", "entrypoint",
-                     "folder_volumes", "healthy_order", "history",        "import",
-                     "maintenance",    "request_logs",  "restart",        "secret_variables",
-                     "verified_urls",  "volume_copies", kDigestsFeature,  kStopFeature};
+  report.features = {"cancel",        "compose_rules",    "database_parts", "entrypoint",    "folder_volumes",
+                     "healthy_order", "history",          "import",         "maintenance",   "request_logs",
+                     "restart",       "secret_variables", "verified_urls",  "volume_copies", kDigestsFeature,
+                     kInputFeature,   kStopFeature};
   report.time = rfc3339(clock_.wall());
   const Status<> written = co_await kAppsReport.write(store_, std::move(report));
   if (!written.ok()) co_return written;

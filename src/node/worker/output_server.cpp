@@ -6,6 +6,7 @@
 #include "base/encoding.h"
 #include "base/file_system.h"
 #include "base/json_fields.h"
+#include "node/apps/tasks/ticket_reader.h"
 #include "node/worker/output_file.h"
 
 namespace terrace::node {
@@ -55,11 +56,8 @@ Task<OutputPage> container_output(DockerEngine& docker, const Clock& clock, std:
 
 Task<Page> serve_output(DockerEngine& docker, const Clock& clock, std::string root, EtcdClient& etcd,
                         std::vector<std::string> endpoints, PageRequest asked) {
-  const std::string key = kOutputTickets + asked.query["ticket"];
-  const Result<std::optional<KeyValue>> stored = co_await etcd.get_from_any(std::move(endpoints), key);
-  if (!stored.ok()) co_return Page{503, "text/plain", "it cannot reach etcd"};
-  const Result<OutputTicket> ticket = from_text<OutputTicket>(*stored ? (*stored)->value : "");
-  if (!ticket.ok()) co_return Page{403, "text/plain", "it does not know the ticket"};
+  const Result<OutputTicket, Page> ticket = co_await read_ticket<OutputTicket>(etcd, endpoints, kOutputTickets, asked);
+  if (!ticket.ok()) co_return ticket.error();
   OutputPage page = co_await container_output(docker, clock, std::move(root), *ticket);
   if (ticket->takes_raw) co_return Page{200, "application/octet-stream", raw_text(page)};
   co_return Page{200, "application/json", records::to_text(std::move(page))};

@@ -118,7 +118,7 @@ class Slips(unittest.TestCase):
     def test_a_flag_of_compose(self) -> None:
         for line, meant in (
             ("apps deploy -d", "-detach?"),
-            ("apps logs -f shop", "-follow?"),
+            ("apps history -n 3 shop", "-tail?"),
             ("apps check --file a.yaml", "-f?"),
             ("apps run shop web ls -l", "write --"),
             ("apps deploy --profile debug", "COMPOSE_PROFILES"),

@@ -15,6 +15,7 @@ import unittest
 
 import apps_engine
 import cluster
+import input_engine
 import mock_buildx
 import nodes
 import world
@@ -45,7 +46,7 @@ def allows(statement, action, resource):
     )
 
 
-class LoggingEngine(apps_engine.Engine):
+class LoggingEngine(input_engine.InputEngine):
     """Sends a line of each run to the log group that its service names."""
 
     write_logs = None
@@ -150,6 +151,8 @@ volumes: {data: %s}
         output = self.apps(job, "run", "shop", "web", "--", "exit", "7", expect=7)
         self.assertEqual(output.count("from the node\n"), 1, output)
         self.assertEqual(self.apps(job, "run", "shop", "own"), "from the node\n")
+        piped = [job.program, "apps", "run", "-cluster=harbor", "-stdin", "shop", "own"]
+        self.assertEqual(subprocess.check_output(piped, input=b"a\0", env=job.environment, timeout=90), b"a\0")
         run = json.loads(self.apps(job, "run", "-json", "shop", "web"))["id"]
         self.assertIn("from the log group\n", self.apps(job, "logs", "shop", run))
         self.assertIn("own has its own logging", self.apps(job, "logs", "shop"))
@@ -265,6 +268,8 @@ services:
         self.assertIn("-tail=10000", self.apps(job, "logs", "news", "many"))
         self.assertNotIn("-tail=10000", self.apps(job, "logs", "news", "many", "-tail=102"))
         self.assertEqual(self.apps(job, "logs", "news", "12ab"), "run_12ab.1 | ran\n")
+        around = self.apps(job, "logs", "news", "many", "-grep=^[15]$", "-C=1").replace("many.1 | ", "")
+        self.assertEqual(around.split(), "0 1 2 -- 4 5 6".split())
         line = json.loads(self.apps(job, "logs", "news", "-since=2h", "-json"))
         self.assertRegex(line.pop("time"), r"^\d{4}-\d\d-\d\dT[\d:]{8}\.\d{9}Z$")
         self.assertEqual(line, {"task": "run_12ab.1", "text": "ran"})

@@ -8,6 +8,7 @@
 #include "base/file_system.h"
 #include "records/catalog.h"
 #include "records/etcd_recovery.h"
+#include "records/run_input.h"
 #include "support/damages.h"
 
 namespace terrace {
@@ -42,7 +43,8 @@ TEST(Catalog, StoredBytesStay) {
                     kAppVersion, kDesiredApp, kAppsNotification, kAppRecords, kAppsReport, kVolumeLedger, kRunBook,
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
                     kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage,
-                    kDiskBook, kDiskRequests, kEtcdRecovery, kDigestRequest, kDigestResponse);
+                    kDiskBook, kDiskRequests, kEtcdRecovery, kDigestRequest, kDigestResponse, kInputRequest,
+                    kInputAnswer);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

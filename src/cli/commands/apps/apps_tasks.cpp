@@ -9,12 +9,15 @@
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/nodes.h"
+#include "cli/run/task_input.h"
 #include "cli/run/task_output.h"
+#include "cluster/apps/input_delivery.h"
 #include "cluster/apps/logs.h"
 #include "cluster/apps/run.h"
 #include "cluster/pending_requests.h"
 #include "compose/secret_references.h"
 #include "compose/syntax.h"
+#include "docker/task_input.h"
 
 namespace terrace::cli {
 
@@ -45,6 +48,85 @@ Result<RunRequest> run_request(const Arguments& rest, const std::optional<std::s
   return request;
 }
 
+constexpr const char* kInputAdvice = "To pass it to the command, add -stdin. To ignore it, add </dev/null.";
+
+// Returns the size of the input, if it is a file.
+Result<std::optional<uint64_t>> checked_input(bool detaches) {
+  if (detaches)
+    return cluster::refuse("-stdin can't be used with -detach",
+                           "The command sends the input, and checks that it was read. Omit -detach.");
+  const Result<std::optional<uint64_t>> size = input_size();
+  if (!size.ok())
+    return cluster::refuse("Standard input can't be read", size.error().message + ". Give it a file or a pipe.");
+  TRY(cluster::check_input_size(size->value_or(0)));
+  return size;
+}
+
+// Returns the exit code. `input` may be null.
+int await_run_result(Context& context, const AppsCommand& command, Apps& apps, const Run& requested,
+                     cluster::InputDelivery* input) {
+  const Signals signals(context);
+  if (input != nullptr) {
+    if (context.terminal.input_is_terminal()) apps.reporter.note("The command starts when Ctrl-D ends the input.");
+    if (const Status<> sent = input->deliver(requested); !sent.ok()) return command.end_wait(sent.error());
+  }
+  cluster::OutputDelivery output(apps,
+                                 [&](const OutputPiece& piece) { return print_task_output(context.terminal, piece); });
+  const Result<Run> run = cluster::await_run(apps, requested, command.json ? nullptr : &output);
+  if (!run.ok()) return command.end_wait(run.error());
+  const bool has_output = context.check(output.verdict(*run));
+  const bool had_input = input == nullptr || context.check(input->conclude(*run));
+  if (command.json) context.print(json_text(json_of(*run), 2) + "\n");
+  if (!command.json && run->exit_code.value_or(0) != 0)
+    apps.reporter.note(fmt::format("The run of {} failed: {}", run->service, run->why));
+  if (run->exit_code) return *run->exit_code == 0 && !(has_output && had_input) ? 1 : *run->exit_code;
+  return context.fail(
+      fmt::format("The run of {} {}", run->service, run->state == RunState::kLost ? "is lost" : "failed"),
+      run->why + ". It is not repeated.");
+}
+
+int report_detached_run(Context& context, const AppsCommand& command, Apps& apps, const Run& run) {
+  if (command.json) context.print_json({{"id", run.id}, {"name", run.app}});
+  apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\". {}", run.id,
+                                run.app, cluster::cancel_advice(run.app, run.id)));
+  return 0;
+}
+
+// The flags of `apps logs` that count lines, as they were given.
+struct LineCounts {
+  std::optional<std::string> tail, after, before, context;
+
+  void add_flags(Flags& flags) {
+    const auto add = [&](const char* name, const char* letter, std::optional<std::string>* value, const char* help) {
+      const auto set = [value](std::string given) { *value = std::move(given); };
+      flags.call(name, set, "N", help).call(letter, set, "N", fmt::format("Short for -{}.", name));
+    };
+    add("tail", "n", &tail, "The number of lines for each task, or \"all\". With -grep, of matches. Defaults to 100.");
+    add("after-context", "A", &after, "With -grep, also show N lines of the same task after each match.");
+    add("before-context", "B", &before, "With -grep, also show N lines before each match.");
+    add("context", "C", &context, "With -grep, also show N lines before and after each match.");
+  }
+
+  static Result<int> count_of(const char* flag, const std::optional<std::string>& given, int usual) {
+    int count = usual;
+    if (!given || (RE2::FullMatch(*given, R"((\d+))", &count) && count <= cluster::kMaxLogLines)) return count;
+    return cluster::refuse(fmt::format("Invalid number of lines \"{}\"", *given),
+                           fmt::format("-{} takes 0 to {}.", flag, cluster::kMaxLogLines));
+  }
+
+  Status<> apply_to(cluster::LogOptions& options) const {
+    options.tail = tail == "all" ? cluster::kMaxLogLines : TRY(count_of("tail", tail, options.tail));
+    if (!after && !before && !context) return {};
+    if (options.pattern.empty())
+      return cluster::refuse("-A, -B and -C need -grep", "They show the lines around a match. Add -grep=PATTERN.");
+    const int both = TRY(count_of("context", context, 0));
+    const int earlier = TRY(count_of("before-context", before, both));
+    const int later = TRY(count_of("after-context", after, both));
+    options.context = cluster::LogContext{earlier, later};
+    return {};
+  }
+};
+
 }  // namespace
 
 int apps_logs_command(Context& context, const Arguments& arguments) {
@@ -55,7 +137,8 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
               "Shows the logs of an application, or of one service or run. If the application is listed in "
               "cluster.tfvars, its logs come from CloudWatch, even while its nodes are down.");
   AppsCommand command(context, flags);
-  flags.integer("tail", &options.tail, "N", "The number of lines for each task. Defaults to 100.");
+  LineCounts counts;
+  counts.add_flags(flags);
   flags.boolean("requests", &options.requests,
                 "Show the public requests instead, with status, duration, task, and the proxy's reason for an error. "
                 "-tail then counts all of them together.");
@@ -64,13 +147,12 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
   flags.text("grep", &options.pattern, "PATTERN", "Only show lines that match this regular expression (RE2).");
   flags.boolean("timestamps", &options.shows_times, "Show the time of each line, in UTC.");
   flags.boolean("follow", &options.follows, "Keep showing new lines until Ctrl-C.");
+  flags.boolean("f", &options.follows, "Short for -follow.");
   flags.boolean("from-nodes", &options.from_nodes,
                 "Read the logs from the nodes, even if they are also in CloudWatch.");
   flags.boolean("json", &command.json, "Print each line as JSON.");
   if (auto code = command.parse(arguments)) return *code;
-  if (options.tail < 1 || options.tail > cluster::kMaxLogLines)
-    return context.fail(fmt::format("Invalid number of lines {}", options.tail),
-                        fmt::format("-tail takes 1 to {}.", cluster::kMaxLogLines));
+  if (!context.check(counts.apply_to(options))) return 1;
   if (const RE2 pattern(options.pattern, RE2::Quiet); !pattern.ok() || options.pattern.size() > kMaxPatternBytes)
     return context.fail("Invalid value for -grep",
                         pattern.ok() ? fmt::format("A pattern can have up to {} bytes.", kMaxPatternBytes)
@@ -90,11 +172,12 @@ int apps_logs_command(Context& context, const Arguments& arguments) {
 
 int apps_run_command(Context& context, const Arguments& arguments) {
   std::optional<std::string> entrypoint;
+  bool passes_input = false;
   Flags flags("apps run [options] NAME SERVICE [-- COMMAND...]",
               "Runs a one-off task of a service, with its image, variables, secrets, volumes and networks, and without "
               "its ports. Passes on standard output and standard error byte for byte, up to 1 GB. Exits with the "
-              "task's exit code, or with 1 if that is 0 and output may be missing. The task has no input. Ctrl-C stops "
-              "waiting, but the task keeps running until \"terrace apps cancel\".");
+              "task's exit code, or with 1 if that is 0 and output may be missing, or the input was not read. Ctrl-C "
+              "stops waiting, but a command that has started keeps running until \"terrace apps cancel\".");
   AppsCommand command(context, flags);
   flags.boolean("detach", &command.detach, "Don't wait for the result.");
   flags
@@ -103,31 +186,29 @@ int apps_run_command(Context& context, const Arguments& arguments) {
           "Run this instead of the entrypoint and the command of the service. If it is empty, only COMMAND runs.")
       .may_be_empty();
   flags.boolean("json", &command.json, "Print the result as JSON, instead of the output.");
+  flags.boolean("stdin", &passes_input,
+                "Pass on standard input byte for byte, up to 1 GB. The command starts when all of it has arrived. "
+                "Without this, the task has no input, and an unread file or a pipe with data is refused.");
   if (auto code = command.parse(arguments)) return *code;
-  const Result<RunRequest> request = run_request(command.rest, entrypoint);
+  Result<RunRequest> request = run_request(command.rest, entrypoint);
   if (!context.check(request)) return 1;
+  const Result<std::optional<uint64_t>> size = passes_input ? checked_input(command.detach) : std::optional<uint64_t>();
+  if (!context.check(size)) return 1;
+  if (passes_input) request->entrypoint = with_input_wait(request->entrypoint);
   context.terminal.set_for_result(true);
   return command.run(true, [&](Apps& apps) -> Result<int> {
+    // By now, the program before a pipe has had time to write.
+    if (!passes_input && has_waiting_input())
+      return cluster::refuse("Standard input has data that the command would not get",
+                             fmt::format("Nothing was run. {}", kInputAdvice));
     const Run requested = TRY(cluster::request_run(apps, command.rest[0], *request, !command.detach && !command.json));
-    if (command.detach) {
-      if (command.json) context.print_json({{"id", requested.id}, {"name", requested.app}});
-      apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\". {}",
-                                    requested.id, requested.app, cluster::cancel_advice(requested.app, requested.id)));
-      return 0;
-    }
-    const Signals signals(context);
-    cluster::OutputDelivery output(
-        apps, [&](const OutputPiece& piece) { return print_task_output(context.terminal, piece); });
-    const Result<Run> run = cluster::await_run(apps, requested, command.json ? nullptr : &output);
-    if (!run.ok()) return command.end_wait(run.error());
-    const bool is_whole = context.check(output.verdict(*run));
-    if (command.json) context.print(json_text(json_of(*run), 2) + "\n");
-    if (!command.json && run->exit_code.value_or(0) != 0)
-      apps.reporter.note(fmt::format("The run of {} failed: {}", run->service, run->why));
-    if (run->exit_code) return *run->exit_code == 0 && !is_whole ? 1 : *run->exit_code;
-    return context.fail(
-        fmt::format("The run of {} {}", run->service, run->state == RunState::kLost ? "is lost" : "failed"),
-        run->why + ". It is not repeated.");
+    cluster::InputDelivery input(apps, read_task_input, *size);
+    const int code = command.detach
+                         ? report_detached_run(context, command, apps, requested)
+                         : await_run_result(context, command, apps, requested, passes_input ? &input : nullptr);
+    if (!passes_input && has_waiting_input())
+      apps.reporter.caution(fmt::format("The command did not get the data on standard input. {}", kInputAdvice));
+    return code;
   });
 }
 

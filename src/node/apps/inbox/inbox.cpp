@@ -6,6 +6,7 @@
 
 #include "app/compat/compose.h"
 #include "base/try.h"
+#include "node/apps/output/output_relay.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {
@@ -48,7 +49,7 @@ Task<Status<>> Inbox::read_runs(Contents& contents) {
         contents.cancels[{names->front(), names->back()}] = canceller_of(*request);
     } else if (kDigestRequest.names_in(key) || kDigestResponse.names_in(key)) {
       contents.digest_keys.insert(key);
-    } else if (!kOutputRequest.names_in(key) && !kOutputPage.names_in(key)) {
+    } else if (!OutputRelay::owns(key)) {
       warnings_.warn(key, "it has an invalid key");
     }
   }

@@ -1,5 +1,5 @@
-// Answers the requests for a run's output (records/run_output.h) with pages from the task's node. Runs on the swarm
-// leader, and holds one page at a time.
+// Answers the requests for a run's output (records/run_output.h) with pages from the task's node, and passes those on
+// its input (records/run_input.h) to that node. Runs on the swarm leader, and holds one page at a time.
 #pragma once
 
 #include <map>
@@ -35,6 +35,7 @@ class OutputRelay {
     Random& random;
     EtcdClient& etcd;
     std::string endpoint;
+    std::string address;  // of this node
     const ObservedState& observed;
     Log& log;
   };
@@ -43,6 +44,8 @@ class OutputRelay {
   // Answers all requests in the background. If it is already doing so, it lists them again afterwards. Also deletes the
   // pages that their readers have left, whichever leader wrote them.
   void start();
+  // Returns whether the key is that of a request, a page or an answer.
+  static bool owns(const std::string& key);
 
  private:
   // A page as its node has sent it. Otherwise the page that says why there is none.
@@ -56,7 +59,10 @@ class OutputRelay {
   Task<void> answer_all();
   Task<Status<>> answer(std::string app, std::string id);
   Task<Fetched> page_of(std::string app, OutputRequest request);
-  Task<Fetched> ask_node(OutputSource source, std::string ticket);
+  Task<Status<>> answer_input(std::string app, std::string id);
+  Task<InputAnswer> pass_on(std::string app, InputRequest request, std::string page);
+  // Returns the body of the response. Fails with kNotFound if the node's agent lacks the path.
+  Task<Result<std::string>> ask_node(OutputSource source, const char* path, const char* tickets, std::string ticket);
 
   Parts parts_;
   WarnOnce warnings_{parts_.log};

@@ -6,6 +6,7 @@
 
 #include "app/admission/confinement.h"
 #include "base/age.h"
+#include "docker/task_input.h"
 #include "node/apps/runs/outdated_migrations.h"
 #include "node/apps/runs/run_services.h"
 #include "node/apps/runs/start_order.h"
@@ -105,6 +106,7 @@ Task<std::map<std::string, nlohmann::json>> RunKeeper::admit(RunStep& step, Data
     if (run.kind == RunKind::kManual && sent < stops[run.app].half_restored_since * 1000)
       spec = fail_with(Error::kRefused, "it has waited for a restore, which has failed with the data half replaced");
     warnings_.check("checking a run of " + run.app, spec);
+    if (spec.ok() && has_input_wait(run.entrypoint)) add_input_mounts(*spec);
     if (spec.ok()) specs[run.name()] = std::move(*spec);
     if (spec.ok() || spec.error().code != Error::kRefused) continue;
     Run& refused = *std::ranges::find(step.book.runs, run.name(), &Run::name);

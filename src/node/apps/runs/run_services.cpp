@@ -6,6 +6,7 @@
 #include "app/versions/defaults.h"
 #include "docker/fields.h"
 #include "docker/labels.h"
+#include "docker/task_input.h"
 #include "node/apps/runs/unfinished_runs.h"
 #include "node/apps/tasks/preparation.h"
 #include "node/apps/tasks/task_causes.h"
@@ -68,10 +69,11 @@ Json run_spec(const Run& run, const Service& service) {
   container["Labels"][kRunLabel] = run.id;
   if (number_at(container, "StopGracePeriod") > kLongestGraceNanoseconds)
     container["StopGracePeriod"] = kLongestGraceNanoseconds;
-  if (!run.entrypoint.empty()) {
-    container["Command"] = run.entrypoint;
+  if (const std::vector<std::string> entrypoint = without_input_wait(run.entrypoint); !entrypoint.empty()) {
+    container["Command"] = entrypoint;
     container.erase("Args");  // as in `docker compose run`
   }
+  if (has_input_wait(run.entrypoint)) container["Command"] = with_input_wait(strings_at(container, "Command"));
   if (!run.command.empty()) container["Args"] = run.command;
   if (run.delivers_output) {
     container.erase("TTY");  // a terminal merges the streams, and changes the line ends
@@ -85,6 +87,15 @@ Json run_spec(const Run& run, const Service& service) {
           {"TaskTemplate", std::move(task)},
           {"Mode", {{"Replicated", {{"Replicas", 1}}}}},
           {"EndpointSpec", {{"Mode", "dnsrr"}}}};
+}
+
+void add_input_mounts(Json& spec) {
+  Json& mounts = spec["TaskTemplate"]["ContainerSpec"]["Mounts"];
+  mounts.push_back(Json{{"Type", "bind"}, {"Source", kProbeFolder}, {"Target", kProbeMount}, {"ReadOnly", true}});
+  Json volume{{"Type", "volume"}, {"Target", kInputMount}};
+  volume["VolumeOptions"]["NoCopy"] = true;
+  volume["VolumeOptions"]["Labels"][kInputVolumeLabel] = "true";
+  mounts.push_back(std::move(volume));
 }
 
 // Docker mounts /proc over whatever the image has there.
