@@ -7,6 +7,7 @@
 #include "compose/labels.h"
 #include "compose/syntax.h"
 #include "docker/fields.h"
+#include "docker/task_input.h"
 
 namespace terrace::inline docker {
 
@@ -53,7 +54,10 @@ void read_container_spec(const Json& container, TaskSpec& spec) {
   spec.image = text_at(container, "Image");
   spec.labels = string_map_at(container, "Labels");
   spec.mounts = parse_each(list_at(container, "Mounts"), parse_mount);
-  std::erase_if(spec.mounts, [](const Mount& each) { return each.source == kProbeFolder && each.is_read_only; });
+  std::erase_if(spec.mounts, [](const Mount& each) {
+    const bool is_input = each.source.empty() && each.labels.contains(kInputVolumeLabel);  // no data to keep
+    return is_input || (each.source == kProbeFolder && each.is_read_only);
+  });
   for (Mount& mount : spec.mounts) {
     if (spec.labels.contains(kDataRunLabel)) mount.holds_data = false;
     if (mount.holds_data)

@@ -5,6 +5,7 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -75,6 +76,7 @@ class RunInput(AppsCase):
         self.assertEqual(output.split()[0].decode(), hashlib.sha256(data).hexdigest())
         self.assertIn("has not read its input", self.finish(self.start("shop", "client", "true"), b"a", 1)[1])
         self.assertIn("none can't be run", self.finish(self.start("shop", "client", "none"), b"a", 127)[1])
+        self.assertNotIn("input", self.terrace("apps", "volumes"), "no roll may take it for data")
         self.load_a_dump(folder / "dump.sql")
 
         command = self.send_a_page("shop", "client", "--", *PSQL, "-c", "DROP TABLE rows")
@@ -87,6 +89,9 @@ class RunInput(AppsCase):
         self.swarm.run("kill", "-stay", self.swarm.leader())
         output, _ = self.finish(command, data)
         self.assertEqual(output.split()[0].decode(), hashlib.sha256(bytes(PAGE) + data).hexdigest())
+
+        shutil.rmtree(self.swarm.folder_of("worker-1") / "disk/var/lib/terrace/probe")  # 0.4.0 has none
+        self.assertIn("too old for -stdin", self.finish(self.start("shop", "bare"), b"a", 1)[1])
 
     def count_rows(self) -> str:
         command = self.start("shop", "client", "--", *PSQL)

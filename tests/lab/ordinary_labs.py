@@ -53,6 +53,7 @@ class OrdinaryFiles(lab.LabCase):
         self.assertIn("it runs", self.terrace("run", "site", "slow", "--", "/busybox", "echo", "it runs"))
         piped = "echo it reads | terrace apps run -stdin site slow -- /busybox cat"
         self.assertIn("it reads", ordinary_site.run(self.swarm, "sh", "-c", piped))
+        self.assertNotIn("input", self.terrace("volumes"), "no roll may take it for data")
         self.a_crash_is_rolled_back_at_once()
         self.a_scale_waits_for_a_job_and_then_nothing_is_held()
         self.a_removal_leaves_nothing_in_the_way()

@@ -1,5 +1,6 @@
 #include "cli/run/task_input.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -24,6 +25,7 @@ Result<std::optional<uint64_t>> input_size() {
   struct stat status {};
   if (::fstat(STDIN_FILENO, &status) != 0) return Failure{Error(std::strerror(errno))};
   if (S_ISDIR(status.st_mode)) return Failure{Error(std::strerror(EISDIR))};
+  if ((::fcntl(STDIN_FILENO, F_GETFL) & O_ACCMODE) == O_WRONLY) return Failure{Error("It is closed")};
   if (!S_ISREG(status.st_mode)) return std::optional<uint64_t>();
   return std::optional<uint64_t>(std::max<off_t>(status.st_size - ::lseek(STDIN_FILENO, 0, SEEK_CUR), 0));
 }

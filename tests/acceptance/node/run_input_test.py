@@ -88,7 +88,9 @@ class Input(apps_test.AppsCase):
             self.assert_fails(self.start("run", "shop", "web", stdin=source), "-stdin", "</dev/null")
         self.assert_fails(self.start("run", "-stdin", "shop", "web", stdin=huge), "1 GB")
         self.assert_fails(self.start("run", "-stdin", "-detach", "shop", "web"), "Omit -detach")
-        self.assertEqual((len(self.engine.services), self.account.keys("etcd/apps/runs/shop/")), (services, []))
+        self.assert_fails(self.start("run", "-stdin", "shop", "web", stdin=writer), "It is closed")
+        requests = [key for key in self.account.keys("etcd/apps/runs/shop/") if key.count("/") == 4]
+        self.assertEqual((len(self.engine.services), requests), (services, []))
 
     def test_a_terminal_a_silent_pipe_and_a_loop_need_no_flag(self) -> None:
         screen, device = os.openpty()
@@ -130,7 +132,7 @@ class Input(apps_test.AppsCase):
         self.assertEqual(code, 0, errors)
         self.assertTrue(output == page + b"\0\r\n\xff")
         self.assertEqual(file.stat().st_size, 0)
-        until("the bucket has no input", lambda: not self.account.keys("etcd/apps/runs/shop/input"), 30)
+        until("the bucket has no input", lambda: not self.account.keys("etcd/apps/runs/shop/input/"), 30)
 
     def test_ctrl_c_does_not_pass_for_the_end_of_the_input(self) -> None:
         command, file, _ = self.send_a_page()

@@ -69,5 +69,12 @@ TEST(RunInput, ItsCommandIsThatOfARunWithoutInput) {
   EXPECT_EQ(command_of(R"({"Command": ["service"], "Args": ["own"]})", {"given"}, {}), Words{"given"});
 }
 
+TEST(RunInput, ItsMountsAreNoDataOfTheApplication) {
+  Json spec = run_spec({"shop", "1", "web"}, parse_service(Json::object()));
+  add_input_mounts(spec);
+  EXPECT_EQ(spec["TaskTemplate"]["ContainerSpec"]["Mounts"].size(), 2U);
+  EXPECT_THAT(parse_service_spec(spec).task.volumes, testing::IsEmpty());
+}
+
 }  // namespace input_files_test
 }  // namespace terrace::node
