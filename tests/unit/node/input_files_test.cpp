@@ -42,7 +42,7 @@ TEST_F(InputFiles, OnlyAWholeInputIsReleased) {
 }
 
 TEST_F(InputFiles, ALinkIsNotFollowed) {
-  ASSERT_TRUE(SystemFileSystem().write_atomic(folder_ + "/other", "kept").ok());
+  ASSERT_TRUE(SystemFileSystem().write_atomic(folder_ + "/other", "kept", 0600).ok());
   std::filesystem::create_symlink("other", folder_ + kInputFile);
   EXPECT_FALSE(append_input(folder_, 0, "x").ok());
   EXPECT_FALSE(delete_input(folder_).ok());
