@@ -10,6 +10,7 @@ namespace terrace::inline app {
 std::vector<compose::PublicHost> hosts_in(const Labels& labels) {
   std::string text = label_text(labels, compose::kHttpsLabel);
   if (text.starts_with(compose::kPrivateMark)) text.erase(0, compose::kPrivateMark.size());
+  text += "," + label_text(labels, compose::kWildcardsLabel);
   Result<std::vector<compose::PublicHost>> hosts = compose::parse_https_label(text);
   return hosts.ok() ? std::move(*hosts) : std::vector<compose::PublicHost>();
 }

@@ -18,8 +18,11 @@ constexpr size_t kMaxHostsOfAService = 100;
 constexpr size_t kMaxAllowedBlocks = 200;
 constexpr int kMaxPort = 65535;
 constexpr size_t kMaxPathLength = 100;
-constexpr const char* kHostRule =
-    "A host must be a domain name of ASCII letters, digits and hyphens, without a wildcard";
+constexpr const char* kHostRule = "A host must be a domain name of ASCII letters, digits and hyphens";
+
+bool is_host_or_wildcard(const std::string& text) {
+  return is_host_name(is_wildcard(text) ? text.substr(2) : text);
+}
 
 Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
   static const RE2 kHostAndPort(R"(([^:/]*?)\.?((?:/[^:]*?)??)/? *: *(\d{1,5}))");
@@ -30,7 +33,7 @@ Result<PublicHost, std::string> parse_public_host(std::string_view entry) {
     return Failure{std::string("Each entry must end with the port that the container listens on")};
   host.name = ascii_lower(host.name);
   if (host.port < 1 || host.port > kMaxPort) return Failure{fmt::format("A port must be from 1 to {}", kMaxPort)};
-  if (!is_host_name(host.name)) return Failure{std::string(kHostRule)};
+  if (!is_host_or_wildcard(host.name)) return Failure{fmt::format("{}, or *. and such a name", kHostRule)};
   host.name += path;
   if (!is_route_name(host.name))
     return Failure{
@@ -55,7 +58,7 @@ bool is_port_of_other_protocol(int port) {
 bool is_route_name(const std::string& text) {
   static const RE2 kPath(R"((?:/\.?[\w-][\w.-]*)*)");
   const std::string host = host_part(text), path = text.substr(host.size());
-  return is_host_name(host) && path.size() <= kMaxPathLength && RE2::FullMatch(path, kPath);
+  return is_host_or_wildcard(host) && path.size() <= kMaxPathLength && RE2::FullMatch(path, kPath);
 }
 
 Result<std::vector<std::string>, std::string> parse_redirect_label(const std::string& text) {
@@ -66,7 +69,7 @@ Result<std::vector<std::string>, std::string> parse_redirect_label(const std::st
     if (host.ends_with('.')) host.pop_back();
     if (hosts.size() == kMaxHostsOfAService)
       return Failure{fmt::format("A service can have up to {} hosts", kMaxHostsOfAService)};
-    if (!is_host_name(host)) return Failure{std::string(kHostRule)};
+    if (!is_host_name(host)) return Failure{fmt::format("{}, without a wildcard", kHostRule)};
     hosts.push_back(std::move(host));
   }
   return hosts;

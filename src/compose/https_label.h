@@ -1,4 +1,5 @@
-// The label that makes a service public: "HOST:PORT" or "HOST/PATH:PORT", or several with commas.
+// The label that makes a service public: "HOST:PORT" or "HOST/PATH:PORT", or several with commas. A HOST may be a
+// wildcard, "*.DOMAIN", which stands for one label, as in a certificate.
 #pragma once
 
 #include <string>
@@ -12,6 +13,9 @@ namespace terrace::compose {
 inline constexpr const char* kHttpsLabel = "terrace.https";              // under `deploy`
 inline constexpr const char* kRedirectLabel = "terrace.https.redirect";  // hosts that redirect to the service's first
 inline constexpr const char* kHttpsTimeoutLabel = "terrace.https.timeout";  // for a response, and of a quiet WebSocket
+inline constexpr const char* kCompressLabel = "terrace.https.compress";     // "false" turns it off
+// In a stored version, this has the wildcards of kHttpsLabel. A swarm leader of 0.4.0 then still finds the exact hosts.
+inline constexpr const char* kWildcardsLabel = "terrace.https.wildcards";
 // These two make the service's hosts private. The swarm leader replaces the password's secret:// with a salted hash.
 inline constexpr const char* kPasswordLabel = "terrace.https.password";
 inline constexpr const char* kAllowLabel = "terrace.https.allow";  // CIDR blocks
@@ -43,9 +47,13 @@ inline std::string host_part(const std::string& name) {
   return name.substr(0, name.find('/'));
 }
 
-// Returns whether the text is a valid "HOST" or "HOST/PATH".
+inline bool is_wildcard(const std::string& name) {
+  return name.starts_with("*.");
+}
+
+// Returns whether the text is a valid "HOST" or "HOST/PATH". Only such names are written into HAProxy's configuration.
 bool is_route_name(const std::string& text);
-// Returns whether the text is a domain name in lower case. Only such names are written into HAProxy's configuration.
+// Returns whether the text is a domain name in lower case, without a wildcard.
 bool is_host_name(std::string_view text);
 
 }  // namespace terrace::compose

@@ -30,10 +30,12 @@ std::vector<PublicHost> take_hosts(const std::string& name, Json& service) {
   if (!hosts.ok())
     throw AppProblem{fmt::format("{} has the invalid {} \"{}\"", name, kHttpsLabel, text.substr(0, kMaxLabelShown)),
                      hosts.error() + ". Write HOST:PORT or HOST/PATH:PORT, such as shop.example.com:8080."};
-  std::vector<std::string> entries;
-  for (const PublicHost& each : *hosts) entries.push_back(fmt::format("{}:{}", each.name, each.port));
-  labels[kHttpsLabel] = joined(entries, ",");
-  if (entries.empty()) labels.erase(kHttpsLabel);
+  std::vector<std::string> exact, wildcards;
+  for (const PublicHost& each : *hosts)
+    (is_wildcard(each.name) ? wildcards : exact).push_back(fmt::format("{}:{}", each.name, each.port));
+  labels[kHttpsLabel] = joined(exact, ",");
+  if (!wildcards.empty()) labels[kWildcardsLabel] = joined(wildcards, ",");
+  if (hosts->empty()) labels.erase(kHttpsLabel);
   return std::move(*hosts);
 }
 
@@ -49,6 +51,18 @@ std::vector<std::string> take_redirects(const std::string& name, Json& service) 
   labels[kRedirectLabel] = joined(*hosts, ",");
   if (hosts->empty()) labels.erase(kRedirectLabel);
   return std::move(*hosts);
+}
+
+void check_redirects(const std::string& name, const std::vector<PublicHost>& hosts,
+                     const std::vector<std::string>& redirects) {
+  if (redirects.empty()) return;
+  const std::string target = host_part(hosts.front().name);
+  if (is_wildcard(target))
+    throw AppProblem{fmt::format("{} can't redirect to {}", name, target),
+                     fmt::format("A redirect leads to the first host in {}. Put an exact host first.", kHttpsLabel)};
+  if (std::ranges::count(redirects, target) > 0)
+    throw AppProblem{fmt::format("{} redirects {} to itself", name, target),
+                     fmt::format("Remove the host from {}.", kRedirectLabel)};
 }
 
 // Writes the labels of a private service in their plain form.
@@ -126,15 +140,12 @@ void translate_https(Project& project) {
   for_each_service(project, [&](const std::string& name, Json& service) {
     const std::vector<PublicHost> hosts = take_hosts(name, service);
     std::vector<std::string> names = take_redirects(name, service);
-    for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel}) {
+    for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel, kCompressLabel}) {
       if (hosts.empty() && deploy_labels(service).contains(label))
         project.warnings.push_back(fmt::format("{} has {}, which has no effect without {}.", name, label, kHttpsLabel));
     }
     if (hosts.empty()) return;
-    // Such a host would redirect to itself.
-    if (std::ranges::count(names, host_part(hosts.front().name)) > 0)
-      throw AppProblem{fmt::format("{} redirects {} to itself", name, host_part(hosts.front().name)),
-                       fmt::format("Remove the host from {}.", kRedirectLabel)};
+    check_redirects(name, hosts, names);
     for (const PublicHost& host : hosts) names.push_back(host.name);
     for (const std::string& host : names) {
       if (const auto [owner, is_new] = owners.emplace(host, name); !is_new)

@@ -35,7 +35,7 @@ struct KnownLabel {
   LabelValue value;
 };
 
-constexpr std::array<KnownLabel, 16> kKnownLabels = {{
+constexpr std::array<KnownLabel, 17> kKnownLabels = {{
     {kAlarmLabel, LabelPlace::kService, LabelValue::kText},
     {kBackupLabel, LabelPlace::kService, LabelValue::kSchedule},
     {kColocateLabel, LabelPlace::kService, LabelValue::kBoolean},
@@ -44,6 +44,7 @@ constexpr std::array<KnownLabel, 16> kKnownLabels = {{
     {kHttpsLabel, LabelPlace::kService, LabelValue::kText},
     {kHttpsTimeoutLabel, LabelPlace::kService, LabelValue::kDuration},
     {kAllowLabel, LabelPlace::kService, LabelValue::kText},
+    {kCompressLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kOpenLabel, LabelPlace::kService, LabelValue::kBoolean},
     {kPasswordLabel, LabelPlace::kService, LabelValue::kText},
     {kRedirectLabel, LabelPlace::kService, LabelValue::kText},

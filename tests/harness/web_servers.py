@@ -27,13 +27,17 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def echo_server() -> Iterator[int]:
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo) as server:
+def serving(handler: type[http.server.BaseHTTPRequestHandler]) -> Iterator[int]:
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.02,)).start()
         try:
             yield server.server_port
         finally:
             server.shutdown()
+
+
+def echo_server() -> contextlib.AbstractContextManager[int]:
+    return serving(Echo)
 
 
 def free_port() -> int:

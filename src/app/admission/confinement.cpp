@@ -23,7 +23,8 @@ using Json = nlohmann::json;
 // A rendering has these of terrace's labels. The leader alone sets the others, on services that it treats specially.
 constexpr const char* kServiceLabels =
     "alarm backup colocate deploy disposable.paths dns_opt done done-in done-server expose fingerprint finishes held "
-    "https https.allow https.password https.redirect https.timeout idle lock login migration needs off rebalance "
+    "https https.allow https.compress https.password https.redirect https.timeout https.wildcards "
+    "idle lock login migration needs off rebalance "
     "registry-error retries schedule selinux supervised timeout version watch";
 constexpr const char* kLocalLogDrivers = "json-file local journald none";
 constexpr const char* kOfAnother = " of another application";

@@ -230,8 +230,8 @@ class Mixer {
 
   static void take_old_addresses(const Json& old, Json& service) {
     copy_member(old, service, "ports");
-    for (const char* label :
-         {compose::kHttpsLabel, compose::kRedirectLabel, compose::kAllowLabel, compose::kPasswordLabel})
+    for (const char* label : {compose::kHttpsLabel, compose::kWildcardsLabel, compose::kRedirectLabel,
+                              compose::kAllowLabel, compose::kPasswordLabel})
       copy_member(object_at(object_at(old, "deploy"), "labels"), service["deploy"]["labels"], label);
   }
 

@@ -167,8 +167,12 @@ class DeployChecks {
   void warn_of_opened_hosts() {
     if (!plan_.running) return;
     const std::map<std::string, std::string> closed = app::routes_in(plan_.running->composition, false);
-    for (const auto& [host, service] : app::routes_in(composition_, true)) {
-      if (closed.contains(host)) warn(host + " was private, and this deploy opens it to everybody.");
+    const std::map<std::string, std::string> open = app::routes_in(composition_, true);
+    const std::map<std::string, std::string> still_closed = app::routes_in(composition_, false);
+    for (const auto& [host, service] : closed) {
+      const std::string wildcard = "*" + compose::host_part(host).substr(host.find('.'));
+      if (open.contains(host) || (!still_closed.contains(host) && open.contains(wildcard)))
+        warn(host + " was private, and this deploy opens it to everybody.");
     }
   }
 

@@ -70,9 +70,13 @@ frontend public
   log global
   log-format "request %[var(txn.app)] %b %s %si %ST %Ta %ts %HM %{{+Q,+E}}HPO"
   option dontlognull
+  http-request set-var(txn.host) req.hdr(host),field(1,:),lower
+  # A host that has any route never gets to a wildcard.
+  acl exact always_false
+{exact}  http-request set-var(txn.host) 'var(txn.host),regsub("^[a-z0-9_-]+[.]",_.)' unless exact
   # A process that was replaced no longer resolves names.
   use_backend successor if {{ stopping }}
-{paths}  use_backend host.%[req.hdr(host),field(1,:),lower]
+{paths}  use_backend host.%[var(txn.host)]
   default_backend unknown
 
 backend successor
@@ -122,8 +126,21 @@ constexpr const char* kProxyHold = R"(  server {server} {socket} backup maxconn 
 
 // "/api" matches /api and /api/users, and not /apiary.
 constexpr const char* kProxyPath =
-    "  use_backend host.{backend} if {{ req.hdr(host),field(1,:),lower -m str {host} }} "
-    "{{ path,concat(/) -m beg {path}/ }}\n";
+    "  use_backend host.{backend} if {{ var(txn.host) -m str {host} }} {{ path,concat(/) -m beg {path}/ }}\n";
+constexpr const char* kProxyExactHost = "  acl exact var(txn.host) -m str {}\n";
+
+// A type matches by its beginning, so "text/" would include event streams. HAProxy leaves a response as it is if it is
+// partial, encoded or has no-transform. It sets Vary, and makes an ETag weak. A range would be one of the plain text.
+// HAProxy 2.6 would keep back the end of each piece of a streamed response.
+constexpr const char* kProxyCompression = R"(  .if version_atleast(3.2)
+  compression algo gzip
+  compression type text/html text/plain text/css text/javascript text/xml text/csv text/markdown image/svg+xml
+  compression type application/json application/ld+json application/manifest+json application/javascript
+  compression type application/xml application/xhtml+xml application/rss+xml application/atom+xml
+  compression minsize-res 1024
+  http-response del-header accept-ranges if { res.comp }
+  .endif
+)";
 
 // The program behind it may resolve "..", also after it has decoded the path once or twice, or takes \ for a slash.
 // An invalid escape, a NUL or an overlong form of UTF-8 may hide one. Some programs take these headers for the path.
@@ -149,7 +166,7 @@ constexpr const char* kProxyPassword = R"(  http-after-response set-header X-Rob
 // A Host header can't name the backend of a path, because it is cut at its first colon.
 std::string backend_name(std::string route_name) {
   std::ranges::replace(route_name, '/', ':');
-  return route_name;
+  return proxy_host(std::move(route_name));
 }
 
 std::string hold_socket(int turn) {
@@ -195,7 +212,7 @@ std::string private_paths_text(const std::string& name, const Routes& routes) {
 std::string backend_text(const std::string& name, const ProxyConfig& config) {
   const Routes& routes = config.routes;
   const Route& route = routes.at(name);
-  if (!route.redirect.empty()) return fmt::format(kProxyRedirect, name, route.app, route.redirect);
+  if (!route.redirect.empty()) return fmt::format(kProxyRedirect, backend_name(name), route.app, route.redirect);
   std::string text = fmt::format(kProxyBackend, backend_name(name), route.app);
   const std::string private_paths = private_paths_text(name, routes);
   if (name != compose::host_part(name) || !private_paths.empty()) text += kProxyPathRules + private_paths;
@@ -203,6 +220,7 @@ std::string backend_text(const std::string& name, const ProxyConfig& config) {
   if (route.maintenance)
     text += fmt::format(kProxyMaintenance,
                         proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));
+  if (route.compresses) text += kProxyCompression;
   if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
   text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("socket", hold_socket(config.turn)),
                       fmt::arg("state", config.held.contains(name) ? "" : " disabled"));
@@ -213,22 +231,23 @@ std::string backend_text(const std::string& name, const ProxyConfig& config) {
 }
 
 std::string proxy_text(const ProxyConfig& config, const std::string& id) {
-  std::string servers, paths, backends;
+  std::string servers, exact, paths, backends;
   for (const auto& [name, route] : config.routes) {
     if (route.has_service()) servers += fmt::format("{}=%[connslots({}),neg] ", name, proxy_backend(name));
+    if (!compose::is_wildcard(name)) exact += fmt::format(kProxyExactHost, compose::host_part(name));
     backends += backend_text(name, config);
   }
   // The longer of two paths comes first.
   for (const auto& [name, route] : std::views::reverse(config.routes)) {
     const std::string host = compose::host_part(name);
     if (host != name)
-      paths += fmt::format(kProxyPath, fmt::arg("backend", backend_name(name)), fmt::arg("host", host),
+      paths += fmt::format(kProxyPath, fmt::arg("backend", backend_name(name)), fmt::arg("host", proxy_host(host)),
                            fmt::arg("path", name.substr(host.size())));
   }
   return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
                      fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
                      fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths),
-                     fmt::arg("admin_socket", kProxyAdminSocket),
+                     fmt::arg("exact", exact), fmt::arg("admin_socket", kProxyAdminSocket),
                      fmt::arg("predecessor", hold_socket(1 - config.turn))) +
          backends;
 }
@@ -245,6 +264,11 @@ std::string ProxyConfig::id() const {
 
 std::string proxy_backend(const std::string& route) {
   return "host." + backend_name(route);
+}
+
+std::string proxy_host(std::string name) {
+  if (compose::is_wildcard(name)) name[0] = '_';
+  return name;
 }
 
 std::set<std::string> hosts_without_servers(const std::string& response) {

@@ -27,6 +27,8 @@ inline constexpr const char* kProxyAdminSocket = "/dev/shm/admin.sock";
 // While this server of a route is on, a request waits for another one.
 inline constexpr const char* kHoldServer = "held";
 std::string proxy_backend(const std::string& route);
+// Returns the name with "_" for a wildcard's "*". The proxy knows a wildcard by that, and routes such a host to it.
+std::string proxy_host(std::string name);
 
 // At this path of its health port, a proxy tells whether it has servers for each host.
 inline constexpr const char* kProxyServersPath = "/servers";

@@ -46,6 +46,7 @@ std::optional<LogLine> request_line(const LogLine& logged, const std::string& ap
                       &request.method, &request.path) ||
       logged_app != app)
     return std::nullopt;
+  if (request.host.starts_with('_')) request.host[0] = '*';  // see proxy_host()
   const bool has_task = server != "<NOSRV>" && server != kHoldServer;
   const std::string own = has_task ? server.substr(0, server.rfind('.')) : "";
   // A request without a task may have been for any service.

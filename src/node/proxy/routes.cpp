@@ -22,6 +22,8 @@ Route route_in(const nlohmann::json& document) {
     throw std::invalid_argument("an application has an invalid name");
   route.redirect = text_at(document, "redirect");
   route.timeout = std::min(number_at(document, "timeout"), kMaxRouteTimeout);
+  // A swarm leader of 0.4.0 does not know the label that turns it off, so its routes have no compression.
+  route.compresses = flag_at(document, "compress");
   if (!route.redirect.empty() && !compose::is_host_name(route.redirect))
     throw std::invalid_argument("a redirect has an invalid host");
   const nlohmann::json& ports = object_at(document, "ports");
@@ -42,9 +44,10 @@ RouteGuard guard_in(const nlohmann::json& document) {
   return guard_of(part("password"), part("allow"));
 }
 
-// A proxy of 0.4.0 does not read "private", and so serves none of those routes.
+// A proxy of 0.4.0 reads neither "private" nor "wildcards", and so serves none of those routes.
 const char* part_for(const std::string& name, const Route& route) {
   if (route.guard) return "private";
+  if (compose::is_wildcard(name)) return "wildcards";
   return route.redirect.empty() && compose::is_host_name(name) ? "hosts" : "more";
 }
 
@@ -63,6 +66,7 @@ std::string routes_text(const Routes& routes) {
     nlohmann::json& entry = document[part_for(name, route)][name];
     entry = {{"app", route.app}, {"ports", route.ports}};
     if (!route.redirect.empty()) entry["redirect"] = route.redirect;
+    if (route.compresses) entry["compress"] = true;
     if (route.timeout > 0) entry["timeout"] = route.timeout;
     if (route.guard && !route.guard->password.empty()) entry["password"] = route.guard->password;
     if (route.guard && !route.guard->allow.empty()) entry["allow"] = joined(route.guard->allow, ",");
@@ -81,7 +85,7 @@ Result<Routes> parse_routes(const std::string& text) {
     if (!document.contains("hosts") || !document["hosts"].is_object())
       throw std::invalid_argument("\"hosts\" is missing");
     Routes routes;
-    for (const std::string part : {"hosts", "more", "private"}) {
+    for (const std::string part : {"hosts", "more", "wildcards", "private"}) {
       for (const auto& [name, route] : object_at(document, part.c_str()).items()) {
         if (!compose::is_route_name(name)) throw std::invalid_argument("a host has an invalid name");
         routes[name] = route_in(route);

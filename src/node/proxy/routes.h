@@ -33,12 +33,13 @@ struct Route {
   uint64_t timeout = 0;                         // in seconds; 0 for the default
   std::optional<std::string> maintenance = {};  // while it is on: Maintenance::page
   std::optional<RouteGuard> guard = {};
+  bool compresses = true;
   bool operator==(const Route&) const = default;
 
   // A route without a service answers 503: the swarm has lost its application, and gets it again.
   bool has_service() const { return !ports.empty(); }
 };
-using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"
+using Routes = std::map<std::string, Route>;  // by "HOST" or "HOST/PATH"; HOST may be a wildcard
 
 std::string routes_text(const Routes& routes);
 // Returns a short name for such a text.

@@ -195,7 +195,7 @@ Task<Status<>> DockerProbes::request(std::string route) {
   HttpRequest request;
   request.method = "HEAD";
   request.url = fmt::format("http://{}:{}{}/", address_, kProxyPort, route.substr(host.size()));
-  request.headers.emplace_back("Host", host);
+  request.headers.emplace_back("Host", proxy_host(host));
   request.timeout = kProbeRequestTimeout;
   request.use_proxy = false;
   const HttpResult response = co_await network_.send(std::move(request));

@@ -11,6 +11,7 @@
 #include "compose/https_label.h"
 #include "node/apps/tasks/public_services.h"
 #include "node/proxy/proxy_step.h"
+#include "node/proxy/request_log.h"
 
 namespace terrace::node {
 namespace https_test {
@@ -66,7 +67,7 @@ TEST(Https, TwoTasksNeverShareAVolumeOrAHostPort) {
 
 TEST(Https, RefusesWhatCannotBeServed) {
   for (const char* label : {"example.com", "https://example.com:80", "example.com:0", "example.com:65536", "web:80",
-                            "*.example.com:80", "bücher.example.com:80", "a.example.com:1,A.example.com:2"})
+                            "a.*.example.com:80", "bücher.example.com:80", "a.example.com:1,A.example.com:2"})
     EXPECT_THAT(refusal(public_web(label)), HasSubstr("has the invalid terrace.https")) << label;
   const std::pair<Json, const char*> cases[] = {
       {in_web(R"({"network_mode": "host"})"), "on the host network"},
@@ -166,6 +167,58 @@ TEST(Https, APrivateRouteHasOnlyASaltedHashAndIsHiddenFromOlderAgents) {
   const AppPackage package = public_web("a.example.com:80", in_web(R"({"deploy": {"labels": )" + both + "}}")).value();
   EXPECT_FALSE(
       compose::parse_https_label(read_services(package.composition).at("web").labels.at("terrace.https")).ok());
+}
+
+TEST(Https, AWildcardIsHiddenFromOlderAgents) {
+  const Routes routes = routes_with(R"({"terrace.https": "*.Example.com.:1, a.example.com:2, *.example.com/api:3"})");
+  EXPECT_EQ(routes, (Routes{{"*.example.com", {"shop", {{"web", 1}}}},
+                            {"*.example.com/api", {"shop", {{"web", 3}}}},
+                            {"a.example.com", {"shop", {{"web", 2}}}}}));
+  // Those of 0.4.0 read these two parts and this label, and refuse the whole of one that has a wildcard.
+  const Json stored = Json::parse(routes_text(routes));
+  EXPECT_TRUE(stored.at("hosts").size() == 1 && !stored.contains("more"));
+  const AppPackage package = public_web("*.example.com:1,a.example.com:2").value();
+  EXPECT_EQ(read_services(package.composition).at("web").labels.at("terrace.https"), "a.example.com:2");
+  const Routes closed = routes_with(R"({"terrace.https": "*.example.com:1", "terrace.https.allow": "192.0.2.1"})");
+  EXPECT_EQ(closed.at("*.example.com").guard, (RouteGuard{"", {"192.0.2.1"}}));
+}
+
+TEST(Https, AWildcardIsOneWholeLabelAndNoPartOfARedirect) {
+  for (const char* label : {"*:1", "*.:1", "*.com:1", "*a.org:1", "a*.b.org:1", "*.*.a.org:1", "_.a.org:1"})
+    EXPECT_THAT(refusal(public_web(label)), HasSubstr("has the invalid terrace.https")) << label;
+  const auto redirect = [](const char* label, const std::string& host) {
+    return refusal(public_web(label, in_web(R"({"deploy": {"labels": {"terrace.https.redirect": ")" + host + "\"}}}")));
+  };
+  EXPECT_THAT(redirect("a.org:1", "*.a.org"), HasSubstr("without a wildcard"));
+  EXPECT_THAT(redirect("*.a.org:1,a.org:1", "www.a.org"), HasSubstr("Put an exact host first"));
+  EXPECT_EQ(redirect("a.org:1,*.a.org:1", "www.a.org"), "");
+  EXPECT_THAT(
+      refusal(public_web("a.org:1", in_web(R"({"deploy": {"labels": {"terrace.https.wildcards": "*.a.org:1"}}})"))),
+      HasSubstr("can't have the label"));
+}
+
+TEST(Https, AWildcardIsInTheCertificateAndBelongsToOneApplication) {
+  const HttpsSettings https{"example.com", {"eu.example.com"}};
+  const auto checked = [&](const char* label, const char* taken) {
+    return refusal(admit("shop", public_web(label)->composition, {.https = &https, .host_owners = {{taken, "blog"}}}));
+  };
+  EXPECT_EQ(checked("*.example.com:1,*.eu.example.com:1", "a.example.com"), "");
+  EXPECT_EQ(checked("a.example.com:1", "*.example.com"), "");
+  EXPECT_THAT(checked("*.example.com/api:1", "*.example.com"), HasSubstr("blog has it"));
+  EXPECT_THAT(checked("*.a.example.com:1", "example.com"), HasSubstr("The certificate is for"));
+}
+
+TEST(Https, TheLogOfRequestsNamesTheWildcard) {
+  LogLine logged;
+  logged.text = "request shop " + proxy_backend("*.example.com/a") + R"( web.1 10.0.0.2 200 3 -- GET "/a")";
+  EXPECT_EQ(request_line(logged, "shop", "", "i-1").value().text, "200 3 ms GET *.example.com/a");
+}
+
+TEST(Https, ALabelTurnsCompressionOff) {
+  EXPECT_TRUE(routes_with("{}").at("a.example.com").compresses);
+  EXPECT_FALSE(routes_with(R"({"terrace.https.compress": false})").at("a.example.com").compresses);
+  EXPECT_THAT(refusal(public_web("a.org:1", in_web(R"({"deploy": {"labels": {"terrace.https.compress": "gzip"}}})"))),
+              HasSubstr("has the invalid terrace.https.compress"));
 }
 
 TEST(Https, AGuardThatCannotBeReadAdmitsNobody) {

@@ -66,6 +66,7 @@ Routes routes_of(const std::vector<Service>& services) {
       route = {app, route.ports,
                "",  std::min(route_timeout_in(labels), kMaxRouteTimeout),
                {},  is_private(labels) ? guard_in(labels) : route.guard};
+      route.compresses = label_text(labels, compose::kCompressLabel) != "false";
     }
     // While a deploy turns a redirect round, the host that has tasks goes first.
     for (const std::string& host : redirects_in(labels)) {
