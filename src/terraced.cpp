@@ -1,5 +1,6 @@
 // terraced: the agent on every node of a cluster (docs/node.md). This file reads the command line, makes the effects
 // and runs the node's program.
+#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -17,7 +18,9 @@
 
 #include "base/build_info.h"
 #include "base/current_exception.h"
+#include "base/text.h"
 #include "node/program.h"
+#include "node/worker/port_forward.h"
 #include "node/worker/probe_file.h"
 
 namespace {
@@ -37,6 +40,8 @@ Commands:
   reboot-lock  Only reboot in turn with the other nodes of the role
   register     Only keep this node in the registry
   status       What the running agent says of this node, as JSON; exit code 1 where it is not well
+  forward      Pass a Unix socket's connections to a container's port, until standard input ends.
+               "terrace apps forward" runs it, with -container=ID, -port=N and -socket=PATH
   version      The version and the commit of this program
 
 Options:
@@ -49,6 +54,7 @@ Options:
 struct Request {
   std::string command;
   node::ProgramOptions options;
+  node::PortForward forward;
   bool help = false;
   std::string problem;
 };
@@ -73,6 +79,12 @@ Request parse(const std::vector<std::string>& arguments) {
       request.options.systemd = value == "systemd";
       if (value != "systemd" && value != "process")
         request.problem = "-supervisor=" + value + ": it must be systemd or process";
+    } else if (name == "container") {
+      request.forward.container = value;
+    } else if (name == "port") {
+      std::from_chars(value.data(), value.data() + value.size(), request.forward.port);
+    } else if (name == "socket") {
+      request.forward.socket = value;
     } else {
       request.problem = "unknown option -" + name;
     }
@@ -87,7 +99,10 @@ Request parse(const std::vector<std::string>& arguments) {
                                                      {"register", Part::kRegister}};
   const auto part = kParts.find(request.command);
   if (part != kParts.end()) request.options.part = part->second;
-  const bool known = part != kParts.end() || request.command == "status" || request.command == "version";
+  const bool known = part != kParts.end() || terrace::has_word("status forward version", request.command);
+  const node::PortForward& forward = request.forward;
+  if (request.command == "forward" && (forward.container.empty() || forward.port == 0 || forward.socket.empty()))
+    request.problem = "forward needs -container=ID, -port=N and -socket=PATH";
   if (request.problem.empty() && !request.help && !known)
     request.problem = request.command.empty() ? "no command was given" : "unknown command " + request.command;
   return request;
@@ -160,6 +175,8 @@ int main(int argc, char** argv) {
 
   const node::ProgramEffects effects{clock, files, random, loop, network};
   if (request.command == "status") return loop.run(node::print_status(effects, request.options.root));
+  if (request.command == "forward")
+    return node::forward_port(loop, network, request.options.root, request.forward, stop);
   node::Program program(effects, request.options, std::move(environment));
   int code = 1;
   try {

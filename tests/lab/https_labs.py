@@ -1,5 +1,6 @@
 """Public HTTPS on real Docker Engines and HAProxy. ./terrace-dev lab-test runs these cases."""
 
+import itertools
 import json
 import os
 import pathlib
@@ -8,10 +9,12 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Any
 
 import lab
 import public_shop
 import swarm
+import writers_app
 from polling import until
 from public_shop import HOST
 from swarm_apps import AppsCase
@@ -99,8 +102,10 @@ class PublicDeploys(ReplicasCase):
         self.until_both_have(9)
 
         def add_and_remove_a_route() -> None:
-            self.deploy(7, 1, "blog", "lab.localhost")
+            self.deploy(7, 1, "blog", "lab.localhost:8080,*.lab.localhost")
             self.until_version(7, "lab.localhost")
+            self.until_version(7, "ada.lab.localhost")
+            self.until_both_have(9)
             self.terrace("apps", "remove", "-auto-approve", "blog")
 
         self.counted("a new route", add_and_remove_a_route, self.hosts)
@@ -158,7 +163,18 @@ class PublicRoutes(HttpsCase):
         self.assertRegex(self.get(f"https://{HOST}/cgi-bin/slower"), " 504$")
         self.assertIn(f"location: https://{HOST}/a?b=c\n", self.get("https://www.lab.localhost/a?b=c", "-I"))
         self.deploy(3, 1, "blog", f"{HOST}/login", expect=1)
+        self.a_wildcard_gets_only_the_other_hosts()
+
+    def a_wildcard_gets_only_the_other_hosts(self) -> None:
+        compose = public_shop.compose(4, 1, "*.lab.localhost") | {"configs": {"page": {"content": "text " * 1000}}}
+        compose["services"]["web"]["configs"] = [{"source": "page", "target": "/www/page.html"}]
+        self.terrace("apps", "deploy", self.write_app("tenants", compose))
+        self.assertRegex(self.get("https://ada.lab.localhost/page.html", "--compressed", "-i"), "(?s)gzip.*text  200$")
         self.assertNotIn('"app_', self.terrace("status", "-json", expect=None))
+        self.terrace("apps", "scale", "shop", "web=0")
+        until("it has no tasks", lambda: self.get(f"https://{HOST}/").endswith(" 503"), 30)
+        self.terrace("apps", "remove", "-auto-approve", "shop")
+        self.until_version(4)
 
 
 class PublicRolls(ReplicasCase):
@@ -269,15 +285,20 @@ class Tunnel(HttpsCase):
         (self.folder / name).chmod(0o700)
         return self.folder / name
 
-    def test_exec_passes_on_arguments_input_and_the_exit_code(self) -> None:
-        self.begin_with_shop(1)
-        self.deploy(1, 1)
+    def start_sshd(self) -> None:
         self.set_value("ssh_tunnel", "true")
         self.terrace("up", "-auto-approve", "-only", "etcd")
         worker, folder = self.swarm.nodes("worker")["worker-1"], self.folder
         self.swarm.run("exec", "ssh-keygen", "-qt", "ed25519", "-N", "", "-f", f"{folder}/key")
         self.write("passwd", "core:*:0:0::/:/bin/sh\nsshd:*:65534:65534::/:/bin/false\n")
-        self.write("sudo", '#!/bin/sh\nexec "$@"\n')
+        # The agent must see the worker's processes, whose namespace lies inside the lab's.
+        status = pathlib.Path(f"/proc/{self.swarm.process('worker-1')}/status").read_text()
+        dockerd = status.partition("NSpid:")[2].split()[1]
+        agent = (
+            f"nsenter --pid --target={dockerd} unshare --mount-proc {pathlib.Path(lab.TERRACE).with_name('terraced')}"
+        )
+        agent += f" -root={worker['disk']}"
+        self.write("sudo", f'#!/bin/sh\ncase $1 in /opt/terrace/terraced) shift; exec {agent} "$@"; esac\nexec "$@"\n')
         self.write("aws", f'#!/bin/sh\necho "$@" >{folder}/asked\nexec busybox nc {worker["address"]} 22\n')
         self.write("ssh", f'#!/bin/sh\nexec /usr/bin/ssh -F none -o UserKnownHostsFile={folder}/known "$@"\n')
         self.write("known", f"{worker['id']} {(folder / 'key.pub').read_text()}")
@@ -290,6 +311,63 @@ class Tunnel(HttpsCase):
         listens = ["exec", "sh", "-c", f"busybox nc {worker['address']} 22 </dev/null; true"]
         until("sshd listens", lambda: "SSH-2.0" in self.swarm.run(*listens), 30)
 
+    def test_exec_and_forward(self) -> None:
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
+        images = [
+            public_shop.save_image(self.folder),
+            writers_app.save_image(self.folder / "writers.tar"),
+            swarm.save_image(self.folder / "bare.tar", "bare:1", ["httpd"], {"www/index.html": b"no shell"}),
+        ]
+        self.begin("-size=1", "-workers=1", "-https", "-applications", *(f"-preload={each}" for each in images))
+        self.deploy(1, 1)
+        self.start_sshd()
+        self.exec_passes_on_arguments_input_and_the_exit_code()
+        self.set_value("rds_engines", '["postgres"]')
+        self.set_value("applications", "{ notes = { database = true } }")
+        self.terrace("up", "-auto-approve", "rds", "applications")
+        plain = {"stop_signal": "SIGKILL", "deploy": {"endpoint_mode": "dnsrr"}}
+        services = {
+            "db": plain | {"image": "writers:1", "command": ["sh", "/postgres"], "expose": [5432]},
+            "bare": plain | {"image": "bare:1", "command": ["httpd", "-f", "-p", "127.0.0.1:81", "-h", "/www"]},
+        }
+        services["db"]["environment"] = {"DATABASE_URL": "secret://database_url"}
+        until("the database exists", lambda: "database_url" in self.terrace("apps", "secret", "list", "notes"), 180)
+        self.terrace("apps", "deploy", self.write_app("notes", {"services": services}))
+        self.psql_reaches_both_kinds_of_database()
+        self.a_forward_needs_no_shell_and_ends_with_its_task()
+
+    def forward(self, target: str) -> list[str]:
+        command = "terrace", "apps", "forward", "-json", f"-identity={self.folder}/key", "notes", target
+        return ["sh", "-c", 'PATH=$0:$PATH exec "$@"', str(self.folder), *command]
+
+    def open_forward(self, target: str) -> dict[str, Any]:
+        self.swarm.start_asking(target, *self.forward(target))
+        output = self.swarm.clients[target].stdout
+        return dict(json.loads("".join(itertools.takewhile(lambda line: line != "}\n", output)) + "}"))
+
+    def psql_reaches_both_kinds_of_database(self) -> None:
+        def psql(connection: str, sql: str) -> str:
+            return str(self.swarm.run("exec", "psql", "-XAtw", connection, "-c", sql))
+
+        self.assertEqual(psql(self.open_forward("database")["connection"], "SELECT current_user"), "notes\n")
+        connection = f"host=127.0.0.1 port={self.open_forward('db:5432')['port']} user=postgres"
+        self.assertEqual(psql(connection, "SELECT inet_client_addr() << '127.0.0.0/8'"), "f\n")
+        self.assertEqual(len(psql(connection, "SELECT repeat('a', 20000000)")), 20000001)
+        for target in "database", "db:5432":
+            self.swarm.answers(only=target)
+        sockets = "exec", "-node=worker-1", "ls", "/run"
+        until("the node's socket is gone", lambda: "terrace-forward" not in self.swarm.run(*sockets), 30)
+
+    def a_forward_needs_no_shell_and_ends_with_its_task(self) -> None:
+        self.assertIn("Nothing listens on port 82 of bare", self.swarm.run("exec", *self.forward("bare:82"), expect=1))
+        urls = [f"http://127.0.0.1:{self.open_forward('bare:81')['port']}/"] * 30
+        self.assertEqual(self.swarm.run("exec", "curl", "-s", "--no-progress-meter", "-Z", *urls), "no shell" * 30)
+        self.terrace("apps", "restart", "notes", "bare")
+        with self.swarm.clients.pop("bare:81") as process:
+            self.assertEqual(process.wait(60), 1)
+
+    def exec_passes_on_arguments_input_and_the_exit_code(self) -> None:
+        worker, folder = self.swarm.nodes("worker")["worker-1"], self.folder
         script = 'cat; echo "$0 $VERSION"; exit 7'
         command = [
             "terrace",

@@ -14,6 +14,7 @@ ARGUMENTS = {
     "ROLE": "worker",
     "NAME": "example",
     "SERVICE": "web",
+    "database|SERVICE:PORT": "database",
     "SERVICE=N...": "web=2",
     "[FOLDER]": "apps/example",
     "[STACK...|all]": "s3",

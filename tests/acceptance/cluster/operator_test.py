@@ -392,7 +392,7 @@ class LockTest(Operator):
         "backend show", "certs show", "cloudtrail show", "config show", "config diff", "etcd status", "etcd members", "etcd snapshots", "etcd backup", "keys exists",
         "keys add", "session show", "modules", "metadata functions", "test", "apps list", "apps status", "apps logs", "apps check",
         "autorepair status", "selftest", "keys fetch", "certs fetch", "apps exec", "alarms list", "apps backups",
-        "apps top", "apps history", "events", "updates status",
+        "apps top", "apps history", "events", "updates status", "apps forward",
     }
 
     def commands(self):

@@ -288,6 +288,9 @@ CASES: list[Case | Callable[[Scene], object]] = [
     deploys("apps run -detach shop web"),
     Case("apps cancel shop 00000000", codes=(1,), prints="has no request"),
     reads("apps exec -node=i-0 shop web", codes=(1,), prints="No task of web is running"),
+    reads("apps forward -node=i-0 shop web:80", codes=(1,), prints="No task of web is running"),
+    # acceptance/forward opens the port, with the same policy.
+    Case("apps forward shop database", codes=(1,), prints="has no database on RDS"),
     reads("status -html=status.html"),
     reads("status -check worker", codes=(2,), prints="not registered"),
     reads("etcd status -check", codes=(0, 2), prints="etcd has 1 of 1 member healthy"),

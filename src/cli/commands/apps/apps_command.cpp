@@ -184,6 +184,7 @@ constexpr Command kAppsSubcommands[] = {
     {"logs", "Show the logs of an application", apps_logs_command},
     {"run", "Run a one-off task of a service", apps_run_command},
     {"exec", "Open a shell in a running task", apps_exec_command},
+    {"forward", "Open a local port to a database or a service", apps_forward_command},
     {"secret", "Set, list, rotate or remove secrets", apps_secret_command},
     {"backup", "Back up an application now, or check its backups", apps_backup_command},
     {"backups", "List the backups of an application", apps_backups_command},

@@ -94,6 +94,7 @@ int apps_remove_command(Context& context, const Arguments& arguments);
 int apps_logs_command(Context& context, const Arguments& arguments);
 int apps_run_command(Context& context, const Arguments& arguments);
 int apps_exec_command(Context& context, const Arguments& arguments);
+int apps_forward_command(Context& context, const Arguments& arguments);
 int apps_secret_command(Context& context, const Arguments& arguments);
 int apps_login_command(Context& context, const Arguments& arguments);
 int apps_logout_command(Context& context, const Arguments& arguments);

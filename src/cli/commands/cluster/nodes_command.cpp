@@ -1,60 +1,34 @@
 // nodes: the instances of the cluster's groups, with their addresses. ssh: a shell on one of them.
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "base/age.h"
 #include "base/json_fields.h"
-#include "base/own_process.h"
 #include "base/process_setup.h"
-#include "base/stream.h"
 #include "cli/commands/commands.h"
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/run/cluster/nodes.h"
+#include "cli/run/cluster/ssh_route.h"
 #include "cli/views/table.h"
-#include "cluster/aws_cli.h"
 #include "cluster/console.h"
 #include "cluster/may_change.h"
-#include "cluster/secrets/stored_key.h"
 
 namespace terrace::cli {
 
 namespace {
-
-std::string roles_of(const std::vector<cluster::Group>& groups) {
-  std::string roles;
-  for (const cluster::Group& group : groups) roles += (roles.empty() ? "" : ", ") + group.role;
-  return roles;
-}
-
-bool is_reachable(const cluster::Node& node) {
-  return node.state == "running" || (node.state.empty() && node.in_service());
-}
-
-// The node that `wanted` means: an instance id or address, or the oldest running node of a role.
-const cluster::Node* choose(const std::vector<cluster::Group>& groups, const std::string& wanted) {
-  for (const cluster::Group& group : groups) {
-    for (const cluster::Node& node : group.nodes) {
-      bool named = node.id == wanted || node.private_address == wanted || node.public_address == wanted;
-      if (named || (group.role == wanted && is_reachable(node))) return &node;
-    }
-  }
-  return nullptr;
-}
 
 // An instance that has left its group keeps its console for a while, so an id need not be in a group.
 int show_console(Context& context, ClusterAccess& access, std::string id, bool json) {
   if (!id.starts_with("i-")) {
     const Result<std::vector<cluster::Group>> groups = access.groups();
     if (!context.check(groups)) return 1;
-    const cluster::Node* node = choose(*groups, id);
+    const cluster::Node* node = choose_node(*groups, id);
     if (node == nullptr || id.empty())
       return context.fail(fmt::format("There is no node \"{}\"", id),
                           "-console takes an instance ID, an address or a role. To list them, run \"terrace nodes\".");
@@ -76,43 +50,15 @@ int show_console(Context& context, ClusterAccess& access, std::string id, bool j
   return 0;
 }
 
-// Returns ssh's ProxyCommand for a node. Prints the error and returns nullopt if there is no way through a tunnel.
-std::optional<std::string> tunnel_command(Context& context, ClusterAccess& access, const cluster::Node& node) {
-  nlohmann::json params;
-  params["Filters"][0] = {{"Name", "vpc-id"}, {"Values", nlohmann::json::array({node.vpc_id})}};
-  params["Filters"][1] = {{"Name", "state"}, {"Values", nlohmann::json::array({"create-complete"})}};
-  const aws::ApiResult found =
-      context.loop.run(access.aws().client().call_all("ec2", "DescribeInstanceConnectEndpoints", std::move(params)));
-  if (!found) {
-    context.fail(cluster::request_failed("Reading the Instance Connect Endpoint", found.error()));
-  } else if (list_at(*found, "InstanceConnectEndpoints").empty()) {
-    context.fail("The cluster has no Instance Connect Endpoint",
-                 "cluster.tfvars sets ssh_tunnel, but that change has not been applied. Run \"terrace up etcd\".");
-  } else if (find_program(context.environment.get("PATH"), "aws").empty()) {
-    context.fail("The AWS CLI is not installed",
-                 "With ssh_tunnel, ssh connects through the AWS CLI. Install version 2 of the AWS CLI.");
-  } else {
-    const std::string endpoint = text_at(found->at("InstanceConnectEndpoints")[0], "InstanceConnectEndpointId");
-    std::string command =
-        cluster::aws_command("ec2-instance-connect open-tunnel", access.values().region, access.values().profile) +
-        cluster::aws_option("instance-id", node.id) + cluster::aws_option("instance-connect-endpoint-id", endpoint);
-    RE2::GlobalReplace(&command, "%", "%%");  // ssh expands the others
-    return command;
-  }
-  return std::nullopt;
-}
-
-// Only a lab's QEMU machines with a real image run sshd. Prints the error and returns false for any other node.
-bool accepts_ssh_in_lab(Context& context, const cluster::Node& node, const Arguments& command) {
-  constexpr int kSshPort = 22;
-  const SocketAddress to{node.private_address, kSshPort};
-  if (context.loop.run(connect_stream(context.network, to, std::chrono::seconds(3))).ok()) return true;
-  std::string line = command.empty() ? "sh" : fmt::format("{}", fmt::join(command, " "));
-  if (line.starts_with("sudo ")) line.erase(0, line.find(' ') + 1);
-  return context.refuse(
-      fmt::format("The lab's node {} does not accept ssh", node.id),
-      fmt::format("The nodes of a lab run no sshd. Run this outside of the lab instead:\nterrace lab exec -node={} {}",
-                  node.id, line));
+// Returns ssh's options for a value of -L.
+Result<Arguments> forward_options_of(const std::string& value) {
+  static const RE2 kForward(R"((?:127\.0\.0\.1:|localhost:)?(\d+):([\w.-]+):(\d+))");
+  int local = 0, remote = 0;
+  std::string host;
+  if (!RE2::FullMatch(value, kForward, &local, &host, &remote) || !is_port(local) || !is_port(remote))
+    return cluster::refuse(fmt::format("Invalid value \"{}\" for -L", value),
+                           "The local port is always on 127.0.0.1. Write PORT:HOST:PORT, such as 3000:127.0.0.1:3000.");
+  return ssh_forward_options(local, fmt::format("{}:{}", host, remote));
 }
 
 }  // namespace
@@ -165,7 +111,7 @@ int nodes_command(Context& context, const Arguments& arguments) {
 }
 
 int ssh_command(Context& context, const Arguments& arguments) {
-  std::string user = "core";
+  std::string user = kSshUser;
   std::string identity;
   bool forwards_agent = false;
   bool has_terminal = false;
@@ -181,45 +127,30 @@ int ssh_command(Context& context, const Arguments& arguments) {
       "forward-agent", &forwards_agent,
       "Let the node use your SSH agent, as ssh -A does. Anyone who is root there can then log in with your keys.");
   flags.boolean("tty", &has_terminal, "Allocate a terminal for the command, as ssh -t does.");
+  Arguments forwards;
+  flags.list("L", &forwards, "PORT:HOST:PORT",
+             "While the session lasts, forward the first port, on 127.0.0.1, to a host and port that the node reaches. "
+             "It can be repeated.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
-  ClusterAccess access(context);
-  if (!context.check(access.connect())) return 1;
-  const Result<std::vector<cluster::Group>> groups = access.groups();
-  if (!context.check(groups)) return 1;
-  const cluster::Node* node = choose(*groups, rest[0]);
-  if (node == nullptr) {
-    bool is_role =
-        std::any_of(groups->begin(), groups->end(), [&](const auto& group) { return group.role == rest[0]; });
-    if (groups->empty() || (!is_role && access.stacks().stacks().contains(rest[0])))
-      return context.fail(cluster::no_nodes(access, rest[0]));
-    return context.fail(is_role ? "No node of " + rest[0] + " is running" : "There is no node " + rest[0],
-                        fmt::format("To list all nodes, run \"terrace nodes\". The roles are: {}.", roles_of(*groups)));
-  }
-  // Nothing listens at the public addresses of a lab.
-  const bool is_in_lab = !context.environment.get("TERRACE_IN_LAB").empty();
-  std::string address = is_in_lab || node->public_address.empty() ? node->private_address : node->public_address;
-  if (address.empty())
-    return context.fail("The node has no address", node->id + " is " + node->state + ". Wait until it is running.");
-  if (is_in_lab && !accepts_ssh_in_lab(context, *node, Arguments(rest.begin() + 1, rest.end()))) return 1;
-  if (identity.empty() && context.files.exists(cluster::key_path(access.values().name)))
-    identity = cluster::key_path(access.values().name);
-  if (identity.empty() && context.files.exists(cluster::key_path(access.values().name) + ".pub"))
-    context.terminal.print_error(
-        "The cluster's SSH key is not on this machine. To download it, run \"terrace keys fetch\".\n");
-
-  std::vector<std::string> words = {"ssh"};
+  // As with ssh, options may also follow the node.
+  Arguments command;
+  if (auto code = context.parse(flags, Arguments(rest.begin() + 1, rest.end()), &command)) return *code;
+  Arguments words = {"ssh"};
   if (forwards_agent) words.emplace_back("-A");
   if (has_terminal) words.emplace_back("-t");
-  if (!identity.empty()) words.insert(words.end(), {"-i", identity});
-  if (access.values().flag("ssh_tunnel")) {
-    const std::optional<std::string> tunnel = tunnel_command(context, access, *node);
-    if (!tunnel) return 1;
-    words.insert(words.end(), {"-o", "ProxyCommand=" + *tunnel});
-    address = node->id;  // a private address is used again, by a node with another host key
+  for (const std::string& each : forwards) {
+    const Result<Arguments> options = forward_options_of(each);
+    if (!context.check(options)) return 1;
+    words.insert(words.end(), options->begin(), options->end());
   }
-  words.insert(words.end(), {"--", user + "@" + address});
-  words.insert(words.end(), rest.begin() + 1, rest.end());
+  ClusterAccess access(context);
+  if (!context.check(access.connect())) return 1;
+  const Result<SshRoute> route = find_ssh_route(context, access, rest[0], identity, command);
+  if (!context.check(route)) return 1;
+  words.insert(words.end(), route->options.begin(), route->options.end());
+  words.insert(words.end(), {"--", user + "@" + route->host});
+  words.insert(words.end(), command.begin(), command.end());
   std::vector<char*> argv;
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
@@ -227,7 +158,7 @@ int ssh_command(Context& context, const Arguments& arguments) {
   prepare_for_exec();
   execvp(argv[0], argv.data());
   return context.fail("Cannot run ssh", fmt::format("{}. Install an SSH client, or connect with another one to {}@{}.",
-                                                    std::strerror(errno), user, address));
+                                                    std::strerror(errno), user, route->host));
 }
 
 }  // namespace terrace::cli
