@@ -171,7 +171,39 @@ def everyday_commands(ways: list[Way], apps: int) -> None:
         compare(verb, apps, list(times))
     if apps == 1:
         compare("run, 500 MB", apps, [seconds_of(output(500), way, 0) for way in ways])
+        compare("run, 200 MB of input", apps, [seconds_of(pass_input, way) for way in ways])
     compare("remove", apps, [seconds_of(way.remove, "one") for way in ways])
+    if apps == 1:
+        secrets_and_data(ways)
+
+
+def pass_input(way: Way) -> None:
+    path = way.top / "input"
+    with path.open("wb") as file:
+        file.truncate(200_000_000)
+    script = f"dd of=/dev/null bs=1000000 <{path} >/dev/null"
+    way.run("one", "apps run -stdin {app} web -- " + script, "run --rm -T web " + script)
+
+
+def secrets_and_data(ways: list[Way]) -> None:
+    def write_secrets(way: Way, turn: int) -> None:
+        way.folder("two").mkdir(exist_ok=True)
+        (way.folder("two") / "keys.env").write_text(f"ID=id{turn}\nKEY=key{turn}\n")
+
+    def change_secrets(way: Way) -> None:
+        write_secrets(way, 2)
+        way.run("two", "apps secret import {app} {folder}/keys.env", "up --detach")
+
+    for way in ways:
+        write_secrets(way, 1)
+        secrets = {"environment": {"ID": "secret://ID", "KEY": "secret://KEY"}}
+        if not way.is_compose:
+            way.run("two", "apps secret import {app} {folder}/keys.env", "")
+        web = small_app("two")["web"] | {"volumes": ["data:/data"]}
+        way.deploy("two", {"web": web | ({"env_file": "keys.env"} if way.is_compose else secrets)})
+    compare("two new secrets", 1, [seconds_of(change_secrets, way) for way in ways])
+    remove = "apps remove -delete-data -auto-approve -allow-data-loss {app}"
+    compare("remove, with its data", 1, [seconds_of(way.run, "two", remove, "down --volumes") for way in ways])
 
 
 def compare(title: str, apps: int, times: list[float]) -> None:
