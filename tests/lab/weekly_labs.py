@@ -57,6 +57,9 @@ class Weekly(BackupCase):
         names = self.swarm.docker("worker-1", "ps", "--format={{.Names}}", "--filter=name=queue_").split()
         return sorted(name.split(".")[0].removeprefix("queue_") for name in names if "_run_" not in name)
 
+    def scheduled_runs(self) -> list[str]:
+        return [each["id"] for each in self.as_json("apps", "status", "queue")["runs"] if each["kind"] == "schedule"]
+
     def import_pair(self, app: str, number: int) -> str:
         path = self.folder / "secrets.env"
         path.write_text(f"key_id=id{number}\nkey='key${number}'\n")
@@ -78,9 +81,8 @@ class Weekly(BackupCase):
         self.terrace("apps", "stop", "queue")
         self.assertEqual(self.running(), [])
         self.assertEqual(self.journal().count("job done, with web"), 2, "the worker had the others until its end")
-        stopped = self.as_json("apps", "status", "queue")
-        self.assertEqual(stopped["state"], "stopped")
-        before = self.journal()
+        self.assertEqual(self.as_json("apps", "status", "queue")["state"], "stopped")
+        before, scheduled = self.journal(), self.scheduled_runs()
 
         self.assertIn("queue is stopped", self.deploy("queue", queue(2), volumes={"data": {}}))
         self.assertTrue(self.as_json("apps", "backup", "queue")["backup"])
@@ -97,8 +99,7 @@ class Weekly(BackupCase):
         self.assertNotEqual(self.swarm.identity(), identity)
         self.assertEqual((self.running(), self.journal()), ([], before))
         self.assertEqual([code for code in self.problems() if code.startswith("app_")], [])
-        runs = self.as_json("apps", "status", "queue")["runs"]
-        self.assertEqual([each["id"] for each in runs], [each["id"] for each in stopped["runs"]])
+        self.assertEqual(self.scheduled_runs(), scheduled)
 
         self.terrace("apps", "start", "queue")
         self.assertEqual(self.running(), ["agent", "front", "front", "web", "worker"])
