@@ -124,8 +124,8 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
             code, _, is_cut = self.cut("apps secret import -detach shop pair.env", step)
             wanted = json.load(self.s3.get_object(Bucket=reports.BUCKET, Key="etcd/apps/wanted/shop.json")["Body"])
             earlier = wanted.get("staged", {}).get("earlier", {})
-            in_effect = [f"{name}:{earlier[key].split()[0]}" if key in earlier else name for key, name in names.items()]
-            values = {self.ssm.get_parameter(Name=each, WithDecryption=True)["Parameter"]["Value"] for each in in_effect}
+            used = [f"{name}:{earlier[key].split()[0]}" if key in earlier else name for key, name in names.items()]
+            values = {self.ssm.get_parameter(Name=each, WithDecryption=True)["Parameter"]["Value"] for each in used}
             self.assertIn(values, {0: [{"second"}], 1: [{"first"}], 2: [{"first"}, {"second"}]}[code], self.said)
             if not is_cut:
                 break
