@@ -68,15 +68,16 @@ class RestartsOfDocker(LeftoverCase):
             return self.sh("worker-1", f"for app in {' '.join(names)}; do {ask} || echo $app; done")
 
         until("each web finds its db", lambda: nameless() == "", 240, nameless)
+        volumes = self.swarm.folder_of("worker-1") / "disk/var/lib/docker/volumes"
+        self.assertEqual({(volumes / f"{name}_data/_data/log").read_text() for name in names}, {"seeded\n"})
 
         def problems() -> set[str]:
             status = json.loads(self.terrace("status", "-json", expect=None))
             return {each["code"] for each in status["health"]["problems"]}
 
-        # Docker has killed many of the tasks three times within 30 minutes.
-        until("nothing else is wrong", lambda: problems() <= {"app_crash_loop"}, 180, lambda: str(problems()))
-        volumes = self.swarm.folder_of("worker-1") / "disk/var/lib/docker/volumes"
-        self.assertEqual({(volumes / f"{name}_data/_data/log").read_text() for name in names}, {"seeded\n"})
+        # Docker has killed many of the tasks three times within 30 minutes, and this lab takes no backups.
+        expected = {"app_crash_loop", "backup_none"}
+        until("nothing else is wrong", lambda: problems() <= expected, 180, lambda: str(problems()))
         print("interfaces removed:", self.times_in_log("which Docker has left"))
 
 
