@@ -26,6 +26,7 @@ constexpr Duration kFreeSpaceInterval = std::chrono::seconds(30);
 constexpr Duration kProblemsRetry = std::chrono::minutes(1);
 constexpr Duration kSystemctlTimeout = std::chrono::minutes(1);
 constexpr double kFreeSpaceAbove = 0.80;
+constexpr double kFreeSpaceAtOnceAbove = 0.95;
 constexpr double kFreeSpaceDownTo = 0.70;
 
 }  // namespace
@@ -61,7 +62,7 @@ void NodeMonitor::start(Registration& registration, const NodeCertificate& certi
   loop.spawn(poll([this] { return retry_mounts(); }, kConditionInterval, "mounting disks"));
   if (etcd_failure_ || !settings_.containers.empty())
     loop.spawn(poll([this] { return check_docker(); }, kDockerCheckInterval, "checking Docker"));
-  loop.spawn(poll([this] { return free_space(); }, kFreeSpaceInterval, "freeing space on Docker's disk"));
+  loop.spawn(poll([this] { return free_space(); }, kConditionInterval, "freeing space on Docker's disk"));
 }
 
 Task<void> NodeMonitor::poll(std::function<Task<Status<>>()> pass, Duration interval, std::string subject) {
@@ -205,6 +206,11 @@ Task<Status<>> NodeMonitor::free_space() {
     const std::optional<DiskUsage> usage = disk_usage(path);
     return usage && usage->used > share && is_mount_point(effects_.files, path);
   };
+  // On a full disk, a new task fails every five seconds. After four, Docker deletes the crashed one with its logs.
+  const Duration now = effects_.clock.monotonic();
+  const bool is_due = now >= next_freeing_;
+  if (!is_due && !is_above(kFreeSpaceAtOnceAbove)) co_return Status<>();
+  if (is_due) next_freeing_ = now + kFreeSpaceInterval;
   std::string kept = etcd_image_id(effects_.files, root_);
   // A member that has no record cannot tell which image is etcd's last good one.
   if (!is_above(kFreeSpaceAbove) || is_docker_held() || (etcd_failure_ && kept.empty())) {
@@ -213,6 +219,7 @@ Task<Status<>> NodeMonitor::free_space() {
   }
   std::function<bool()> needs_space = [&is_above] { return is_above(kFreeSpaceDownTo); };
   const Status<> containers = co_await container_cleaner_.pass(needs_space);
+  if (!is_due) co_return containers;
   const Status<> images = co_await cleaner_.pass(std::move(kept), std::move(needs_space));
   co_return containers.ok() ? images : containers;
 }

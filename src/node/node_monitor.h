@@ -67,6 +67,7 @@ class NodeMonitor final : public Reporter {
   DockerEngine docker_;
   ImageCleaner cleaner_;
   ContainerCleaner container_cleaner_{docker_, processes_, log_};
+  Duration next_freeing_{0};  // monotonic
   NodeDisks disks_;
   PendingReboot pending_;
   SystemUpdates system_{effects_.clock, effects_.files, processes_, log_, root_};
