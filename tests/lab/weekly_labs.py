@@ -13,6 +13,7 @@ from polling import until
 Service = dict[str, Any]
 PAIR = {"KEY_ID": "secret://key_id", "KEY": "secret://key"}
 MIGRATED = {"migrate": {"condition": "service_completed_successfully"}}
+ONCE = {"volumes": ["data:/data"], "restart": "no"}
 IDLE = "exec sleep 9999"
 
 
@@ -27,14 +28,16 @@ def noting(line: str, rest: str = IDLE) -> Service:
 
 def queue(version: int) -> dict[str, Service]:
     finishes = "trap 'sleep 4; echo job done, with $$(nslookup web >/dev/null && echo web) >>/data/journal; exit' TERM"
-    worker = noting("worker", f"{finishes}; sleep 9999 & wait") | {"stop_grace_period": "20m", "stop_signal": "SIGTERM"}
+    worker = noting(f"worker {version}", f"{finishes}; sleep 9999 & wait")
+    worker |= {"stop_grace_period": "20m", "stop_signal": "SIGTERM"}
+    web = noting(f"web {version} $$KEY_ID $$KEY", f"[ $$KEY_ID != id13 ] && {IDLE}")
     return {
-        "web": noting(f"web {version} $$KEY_ID $$KEY") | {"environment": PAIR, "depends_on": MIGRATED},
+        "web": web | {"environment": PAIR, "depends_on": MIGRATED},
         "worker": worker,
         "front": with_deploy(service(IDLE), replicas=1),
         "agent": with_deploy(service(IDLE), mode="global"),
         "seed": noting("seed", "true") | {"restart": "no"},
-        "migrate": noting(f"migration {version}", "true") | {"restart": "no"},
+        "migrate": service(f"sleep 3; echo migration {version} >>/data/journal") | ONCE,
         "report": with_deploy(service("true") | {"restart": "no"}, labels={"terrace.schedule": "* * * * *"}),
     }
 
@@ -47,6 +50,7 @@ class Weekly(BackupCase):
         self.terrace("up", "-auto-approve", *notes_app.STACKS)
         self.two_secrets_change_together()
         self.a_stop_outlasts_a_deploy_and_a_new_swarm()
+        self.a_start_with_bad_secrets_is_rolled_back()
         self.a_copy_is_deleted_and_comes_back_from_its_last_backup()
 
     def journal(self) -> list[str]:
@@ -103,7 +107,15 @@ class Weekly(BackupCase):
 
         self.terrace("apps", "start", "queue")
         self.assertEqual(self.running(), ["agent", "front", "front", "web", "worker"])
-        self.assertCountEqual(self.journal()[len(before) :], ["migration 2", "web 2 id2 key$2", "worker"])
+        first, *rest = self.journal()[len(before) :]
+        self.assertEqual((first, sorted(rest)), ("migration 2", ["web 2 id2 key$2", "worker 2"]))
+
+    def a_start_with_bad_secrets_is_rolled_back(self) -> None:
+        self.terrace("apps", "stop", "queue")
+        self.import_pair("queue", 13)
+        self.terrace("apps", "start", "queue", expect=1)
+        starts = [line for line in self.journal() if line.startswith("web")]
+        self.assertEqual(starts[-2:], ["web 2 id13 key$13", "web 2 id2 key$2"])
 
     def in_shop(self, app: str, script: str) -> str:
         ((worker, ids),) = self.containers(f"{app}_web").items()
@@ -121,6 +133,11 @@ class Weekly(BackupCase):
             self.in_shop(app, f"""echo {app} >/data/a; sql "CREATE TABLE notes AS SELECT '{app}' AS name" """)
         remove = "apps", "remove", "-delete-data", "-auto-approve"
         self.assertIn("the volume staging_data", self.terrace(*remove, "staging", expect=1))
+        password = self.in_shop("staging", "cat /run/secrets/database_url").split(":")[2].partition("@")[0]
+        (self.folder / "password.env").write_text(f"borrowed={password}")
+        self.terrace("apps", "secret", "import", "shop", str(self.folder / "password.env"))
+        self.assertIn("the database staging: shop uses it", self.terrace(*remove, "staging", expect=1))
+        self.terrace("apps", "secret", "remove", "shop", "borrowed")
         result = self.as_json(*remove, "-allow-data-loss", "staging")
         deleted = {"volumes": ["staging_data"], "database": True, "secrets": ["key", "key_id"]}
         self.assertEqual(result["deleted"], deleted, json.dumps(result))
@@ -131,6 +148,7 @@ class Weekly(BackupCase):
         both = "cat /data/a; sql 'SELECT name FROM notes'; echo $KEY"
         self.assertEqual(self.in_shop("shop", both), "shop\nshop\nkey$1\n")
 
+        self.assertIn("terrace apps restore staging", self.terrace("apps", "rollback", "staging", expect=1))
         self.terrace("apps", "restore", "-auto-approve", "staging")
         self.assertEqual(self.in_shop("staging", both), "staging\nstaging\nkey$1\n")
 

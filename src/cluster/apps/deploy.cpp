@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <ranges>
 #include "app/render/masking.h"
 #include "app/volumes/replicas.h"
 #include "base/text.h"
@@ -72,6 +73,23 @@ Apps::MakeChange unless_removed(const std::string& app, const AppChange& change)
         fmt::format("{} has asked for {} of {}", removal.who, removal.title(), app),
         fmt::format("Nothing was changed. If that still waits, \"{}\" cancels it.", removal.cancel_command()));
   };
+}
+
+// It would succeed with empty volumes and a new database.
+Status<> check_not_purged(const AppsReport& report, const std::string& app) {
+  if (find_app(report, app) != nullptr) return {};
+  const std::vector<DataJobReport> jobs = report.data.value_or(DataReport()).jobs;
+  for (const DataJobReport& job : std::views::reverse(jobs)) {
+    if (job.app == app && job.kind == DataJobKind::kRestore) break;
+    if (job.app != app || job.kind != DataJobKind::kPurge) continue;
+    if (!job.backup.empty())
+      return refuse(fmt::format("The data of {} is deleted", app),
+                    fmt::format("To get it back with its data, run \"terrace apps restore {} {}\".", app, job.backup));
+    if (job.state == DataJobState::kActive)
+      return refuse(fmt::format("The data of {} is being deleted", app),
+                    fmt::format("To keep it, first run \"terrace apps cancel {} {}\".", app, job.id));
+  }
+  return {};
 }
 
 bool keeps_running(const ServiceView& service) {
@@ -171,6 +189,7 @@ Result<AppRequest> roll_back(Apps& apps, const std::string& app, std::optional<s
   const std::vector<Apps::Version> versions = TRY(apps.versions(app));
   if (versions.empty()) return unknown_app(app);
   TRY(check_not_half_restored(report, app));
+  TRY(check_not_purged(report, app));
   const AppReport current = find_app(report, app) != nullptr ? *find_app(report, app) : AppReport();
   auto chosen = std::ranges::find_if(versions, [&](const Apps::Version& each) {
     return version ? each.name.starts_with(*version) : each.name == current.version;

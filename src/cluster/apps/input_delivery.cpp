@@ -13,7 +13,7 @@ using InputStep = InputRequest::Step;
 using InputOutcome = InputAnswer::Outcome;
 
 // The task waits for ten minutes after the last request.
-constexpr Duration kInputPatience = std::chrono::minutes(5);  // for an agent that restarts, or a new leader
+constexpr Duration kInputTimeout = std::chrono::minutes(5);  // for an agent that restarts, or a new leader
 constexpr Duration kLongestInputSilence = std::chrono::seconds(30);
 constexpr Duration kInputRetryInterval = std::chrono::seconds(2);
 constexpr Duration kSignalDelay = std::chrono::milliseconds(50);
@@ -38,7 +38,7 @@ Status<> InputDelivery::deliver(const Run& run) {
   const Status<> sent = send_all(run);
   apps_.reporter.progress("");
   if (!sent.ok()) return give_up(run, sent.error());
-  const Result<InputAnswer> started = ask(run, InputStep::kStart, "", kInputPatience);
+  const Result<InputAnswer> started = ask(run, InputStep::kStart, "", kInputTimeout);
   if (started.ok() && started->outcome == InputOutcome::kDone) return {};
   if (started.ok() && !is_in_doubt_) return give_up(run, {Error::kRefused, "The command can't start", started->why});
   const std::string doubt = "It may have started, with all input. " + continuation_of(run);
@@ -49,7 +49,7 @@ Status<> InputDelivery::deliver(const Run& run) {
 Status<> InputDelivery::conclude(const Run& run) {
   if (!run.exit_code) return {};  // Docker deletes it with the task
   const bool must_know = *run.exit_code == 0 && position_ > 0;
-  const InputAnswer answer = ask(run, InputStep::kDelete, "", must_know ? kInputPatience : Duration{0})
+  const InputAnswer answer = ask(run, InputStep::kDelete, "", must_know ? kInputTimeout : Duration{0})
                                  .value_or({InputOutcome::kUnreachable, "The check was interrupted."});
   if (!must_know || answer.outcome == InputOutcome::kDone) return {};
   if (answer.outcome == InputOutcome::kUnread)
@@ -67,7 +67,7 @@ Status<> InputDelivery::send_all(const Run& requested) {
                                         total_ ? fmt::format(" of {}", *total_ / kBytesInMegabyte) : ""));
     const std::string page = TRY(read_page());
     TRY(check_input_size(position_ + page.size()));
-    const InputAnswer answer = TRY(ask(run, InputStep::kAppend, page, kInputPatience));
+    const InputAnswer answer = TRY(ask(run, InputStep::kAppend, page, kInputTimeout));
     if (answer.outcome != InputOutcome::kDone) return refuse("The input can't be sent", answer.why);
     position_ += page.size();
   }
@@ -102,8 +102,8 @@ Result<InputAnswer> InputDelivery::ask_once(const Run& run, InputStep step, cons
 }
 
 // Fails only with kInterrupted.
-Result<InputAnswer> InputDelivery::ask(const Run& run, InputStep step, const std::string& page, Duration patience) {
-  const Duration deadline = apps_.cluster.now() + patience;
+Result<InputAnswer> InputDelivery::ask(const Run& run, InputStep step, const std::string& page, Duration timeout) {
+  const Duration deadline = apps_.cluster.now() + timeout;
   is_in_doubt_ = false;
   while (true) {
     TRY(apps_.reporter.check_interrupt());

@@ -34,8 +34,8 @@ class InputDelivery {
   Status<> send_all(const Run& requested);
   Result<std::string> read_page();
   Result<InputAnswer> ask_once(const Run& run, InputRequest::Step step, const std::string& page);
-  // Repeats the request for up to `patience`, unless its outcome is known.
-  Result<InputAnswer> ask(const Run& run, InputRequest::Step step, const std::string& page, Duration patience);
+  // Repeats the request for up to `timeout`, unless its outcome is known.
+  Result<InputAnswer> ask(const Run& run, InputRequest::Step step, const std::string& page, Duration timeout);
   Failure<Error> give_up(const Run& run, const Error& cause);
 
   Apps& apps_;

@@ -357,6 +357,13 @@ std::vector<std::string> overrides_of(const AppReport& app) {
         "{0} is scaled to {1}, whatever its file says. To undo that, run \"terrace apps scale {2} {0}=file\".", service,
         count, app.name));
   }
+  if (app.rejected_secrets.size() > 1) {
+    sentences.push_back(
+        fmt::format("The secrets {} have earlier values, because the latest failed. To replace them together, run "
+                    "\"terrace apps secret import {} FILE\".",
+                    fmt::join(app.rejected_secrets, ", "), app.name));
+    return sentences;
+  }
   for (const std::string& key : app.rejected_secrets)
     sentences.push_back(
         fmt::format("The secret {0} has an earlier value, because the latest failed. To replace it, run \"terrace apps "

@@ -54,6 +54,7 @@ Result<StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const s
         apps.run("Reading the desired state of " + name, kDesiredApp.of(name).read(apps.store(), IfDamaged::kNoValue)));
     std::set<std::string> versions = stored.value.value_or(AppChanges()).versions();
     if (const AppReport* running = find_app(report, name)) versions.insert(running->version);
+    if (!secret_keys && stored.value) versions.insert(stored.value->accepted.version);
     Secrets secrets;
     std::set<std::string> keys = secret_keys.value_or(std::set<std::string>());
     if (!secret_keys && !versions.empty()) {

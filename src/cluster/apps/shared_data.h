@@ -20,7 +20,7 @@ struct NextVersion {
 };
 
 // Returns what the present and the waiting versions of the other applications use. It looks for databases in the
-// secrets with these keys, or with nullopt in all.
+// secrets with these keys, or with nullopt in all. It then also takes the removed applications, which may come back.
 Result<app::StorageUses> uses_of_others(Apps& apps, const AppsReport& report, const std::string& own,
                                         const std::optional<std::set<std::string>>& secret_keys);
 

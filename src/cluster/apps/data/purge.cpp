@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <ranges>
 
+#include "app/missing_secrets.h"
 #include "app/names.h"
 #include "app/volumes/users.h"
 #include "cluster/apps/deploy_plan.h"
@@ -12,6 +14,7 @@
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
 #include "cluster/data_requests.h"
+#include "node/database/database_url.h"
 
 namespace terrace::cluster {
 
@@ -32,8 +35,11 @@ class PurgePlanner {
     if (desired.version.empty()) return unknown_app(app);
     purge_.is_deployed = !desired.is_removed || find_app(report_, app) != nullptr;
     others_ = TRY(uses_of_others(apps_, report_, app, std::nullopt));
-    TRY(add_volumes(desired.version));
+    const std::optional<DeployedVersion> last = TRY(read_deployed(apps_, app, desired.version));
+    TRY(add_volumes(last));
     TRY(add_database());
+    const std::set<std::string> used = last ? app::parameters_of(last->composition) : std::set<std::string>();
+    std::ranges::set_difference(purge_.secrets, used, std::inserter(purge_.unsaved, purge_.unsaved.end()));
     if (const ListedApp* listed = apps_.listed(app); listed != nullptr && !listed->bucket.empty())
       purge_.kept["the bucket " + listed->bucket] = "cluster.tfvars lists it";
     // After a deletion that was cut off, a backup without data would become the one that a restore takes.
@@ -56,6 +62,25 @@ class PurgePlanner {
     return "";
   }
 
+  // A program may get the URL's parts one by one. Whatever their names are, it needs the password.
+  Result<std::string> holder_of_password() const {
+    const std::optional<app::SecretValue> url =
+        TRY(apps_.read_parameter(apps_.parameter_of(purge_.app, app::kDatabaseSecret)));
+    const std::string password = TRY(node::libpq_variables(url.value_or(app::SecretValue()).value))["PGPASSWORD"];
+    const auto has_it = [&](const std::string& text) { return text.find(password) != std::string::npos; };
+    for (const AppReport& other : report_.applications) {
+      if (other.name == purge_.app) continue;
+      const std::optional<app::StoredVersion> version = TRY(apps_.read_version(other.name, other.version));
+      if (version && std::ranges::any_of(std::views::values(version->version.files), has_it)) return other.name;
+      for (const ListedSecret& each : TRY(list_secrets(apps_, other.name))) {
+        const std::optional<app::SecretValue> secret =
+            TRY(apps_.read_parameter(apps_.parameter_of(other.name, each.key)));
+        if (secret && has_it(secret->value)) return other.name;
+      }
+    }
+    return std::string();
+  }
+
   Result<std::string> why_kept(const VolumeReport& copy) const {
     if (!app::is_named_volume(copy.name)) return std::string("it is a bind mount");
     if (const std::string user = other_user(app::Storage::kVolume, copy.name); !user.empty()) return user + " uses it";
@@ -66,14 +91,14 @@ class PurgePlanner {
     return std::string(copy.is_tied ? "another application, a global service or another mount uses its files" : "");
   }
 
-  Status<> add_volumes(const std::string& version) {
+  Status<> add_volumes(const std::optional<DeployedVersion>& last) {
     for (const VolumeReport& copy : report_.data.value().volumes) {
       if (copy.app != purge_.app) continue;
       const std::string why = TRY(why_kept(copy));
       if (why.empty()) purge_.volumes.insert(copy.name);
       if (!why.empty()) purge_.kept[copy.name] = why;
     }
-    if (const std::optional<DeployedVersion> last = TRY(read_deployed(apps_, purge_.app, version))) {
+    if (last) {
       for (const auto& [key, volume] : app::read_volumes(purge_.app, last->composition)) {
         if (volume.is_shared || volume.is_external)
           purge_.kept[volume.name] = volume.is_shared ? "it is shared" : "it is external";
@@ -92,7 +117,8 @@ class PurgePlanner {
     }
     purge_.secrets.erase(app::kDatabaseSecret);  // it goes or stays with the database
     const ListedApp* listed = apps_.listed(app);
-    const std::string user = other_user(app::Storage::kDatabase, app);
+    std::string user = other_user(app::Storage::kDatabase, app);
+    if (user.empty()) user = TRY(holder_of_password());
     purge_.has_database = listed != nullptr && listed->database && user.empty();
     if (!purge_.has_database)
       purge_.kept["the database " + app] =
@@ -114,6 +140,9 @@ std::string purge_text(const Purge& purge) {
     text += fmt::format("  the secret{} {}\n", purge.secrets.size() > 1 ? "s" : "", fmt::join(purge.secrets, ", "));
   text = text.empty() ? fmt::format("{} has no data to delete.\n", purge.app)
                       : fmt::format("This deletes{}:\n{}", purge.takes_backup ? ", after a last backup" : "", text);
+  if (!purge.unsaved.empty())
+    text += fmt::format("The backup will not have {}, which the last version does not use.\n",
+                        fmt::join(purge.unsaved, ", "));
   if (!purge.kept.empty()) text += "These stay:\n";
   for (const auto& [name, why] : purge.kept) text += fmt::format("  {}: {}\n", name, why);
   return text;

@@ -18,6 +18,7 @@ struct Purge {
   std::set<std::string> volumes = {};
   bool has_database = false;
   std::set<std::string> secrets = {};
+  std::set<std::string> unsaved = {};            // those of them that no backup takes
   std::map<std::string, std::string> kept = {};  // why each of these stays
 };
 

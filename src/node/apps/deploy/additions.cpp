@@ -186,7 +186,11 @@ RolloutPlan plan_rollout(const Composition& composition, const Rendering& whole,
     if (is_deploy && service.labels.contains(compose::kMigrationLabel)) plan.migrations.insert(name);
     const bool serves =
         phases.contains(name) ? phases.at(name) != ServicePhase::kDone : has_retiring && may_take_over(service);
-    if (serves && !stopped.contains(name) && plan.changing.contains(name) && !record.good.version.empty())
+    // What has changed during an operator's stop waits for the migrations, as in a deploy without that stop.
+    const bool is_untried =
+        phases.contains(name) && phases.at(name) == ServicePhase::kStopped && record.changed.contains(name);
+    if (((serves && !stopped.contains(name)) || is_untried) && plan.changing.contains(name) &&
+        !record.good.version.empty())
       plan.serving.insert(name);
   }
   return plan;

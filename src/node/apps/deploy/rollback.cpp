@@ -55,8 +55,9 @@ bool is_added_database(const std::string& app, const AppServices& before, const 
 }  // namespace
 
 std::vector<ServiceView> services_ahead(const AppRecord& record, std::vector<ServiceView> services) {
-  std::erase_if(services,
-                [&](const ServiceView& each) { return !each.has_volumes || each.version == record.good.version; });
+  std::erase_if(services, [&](const ServiceView& each) {
+    return !each.has_volumes || each.version == record.good.version || each.phase == ServicePhase::kStopped;
+  });
   return services;
 }
 

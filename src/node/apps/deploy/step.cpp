@@ -69,7 +69,7 @@ bool is_judged(const AppRecord& record, const ServiceView& service) {
 AppRecord with_starting_point(AppRecord record, const std::vector<ServiceView>& services) {
   if (record.deploy.empty()) record.excused.clear();  // it is unknown what Docker has accepted
   if (record.phase != AppPhase::kRunning && record.phase != AppPhase::kRolledBack) return record;
-  record.good_secrets = record.secrets_in_use();
+  if (!record.stopped.is_whole()) record.good_secrets = record.secrets_in_use();  // or else no task has tried them
   record.excused.clear();
   for (const ServiceView& each : services) {
     if (each.phase == ServicePhase::kStarting && each.running < each.desired && !each.has_ended_tasks)

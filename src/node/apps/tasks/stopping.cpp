@@ -20,7 +20,7 @@ constexpr Duration kStopReportTime = std::chrono::minutes(1);  // a task that ou
 bool only_finishes_requests(const SwarmTask& task, const Service* service) {
   const auto is_of_proxies = [](const TaskAddress& each) { return each.network.ends_with(compose::kHttpsNetwork); };
   return service != nullptr && service->update.order == UpdateOrder::kStartFirst &&
-         std::ranges::any_of(task.addresses, is_of_proxies) &&
+         !service->labels.contains(kOffLabel) && std::ranges::any_of(task.addresses, is_of_proxies) &&
          task.spec.stop_grace == parse_duration(compose::kTimeForOpenRequests).value_or(Duration{0});
 }
 
