@@ -78,10 +78,24 @@ AppRecord with_starting_point(AppRecord record, const std::vector<ServiceView>& 
   return record;
 }
 
-// Returns a service of a new version that keeps crashing, although it has no other service left to wait for.
+// Returns the last good versions of the secrets that have changed since.
+SecretVersions replaced_secrets(const AppRecord& record) {
+  SecretVersions replaced = record.good_secrets;
+  const SecretVersions used = record.secrets_in_use();
+  std::erase_if(replaced,
+                [&](const auto& each) { return !used.contains(each.first) || used.at(each.first) == each.second; });
+  return replaced;
+}
+
+// Returns whether the rollout has a version or a secret that has not run before.
+bool is_untried(const AppRecord& record) {
+  return record.target.version != record.good.version || !replaced_secrets(record).empty();
+}
+
+// Returns a service of a new rollout that keeps crashing, although it has no other service left to wait for.
 const ServiceView* crash_looping_service(const AppView& view) {
   const AppRecord& record = *view.record;
-  if (record.target.version == record.good.version) return nullptr;
+  if (!is_untried(record)) return nullptr;
   Duration ready = std::chrono::seconds(record.since);
   std::vector<std::pair<const ServiceView*, CrashLoop>> looping;
   bool is_starting = false;
@@ -100,15 +114,6 @@ const ServiceView* crash_looping_service(const AppView& view) {
   }
   const auto is_clear = [&](const auto& each) { return each.second.first >= ready; };
   return !is_starting && !looping.empty() && std::ranges::all_of(looping, is_clear) ? looping.front().first : nullptr;
-}
-
-// Returns the last good versions of the secrets that have changed since.
-SecretVersions replaced_secrets(const AppRecord& record) {
-  SecretVersions replaced = record.good_secrets;
-  const SecretVersions used = record.secrets_in_use();
-  std::erase_if(replaced,
-                [&](const auto& each) { return !used.contains(each.first) || used.at(each.first) == each.second; });
-  return replaced;
 }
 
 void forget_failure(AppRecord& record) {
@@ -162,8 +167,7 @@ const ServiceView* unreachable_service(const AppView& view) {
 // Returns whether the rollout has changed the service to something that has not run before, or not on these files.
 bool is_on_trial(const AppRecord& record, const ServiceView& service) {
   if (record.phase == AppPhase::kRollingBack) return record.reverted.contains(service.name);
-  return record.phase == AppPhase::kDeploying && record.changed.contains(service.name) &&
-         (record.target.version != record.good.version || !replaced_secrets(record).empty());
+  return record.phase == AppPhase::kDeploying && record.changed.contains(service.name) && is_untried(record);
 }
 
 // The due migrations of a rollout.
