@@ -76,7 +76,7 @@ Status<> check_restore_options(const cluster::RestoreOptions& options, const App
 
 Status<> conclude_restore(Apps& apps, const DataJobReport& job, const std::string& undo) {
   if (job.state == DataJobState::kSucceeded) {
-    apps.reporter.say(fmt::format("{} runs with {} data of the backup {}.{}", job.app,
+    apps.reporter.say(fmt::format("{} now has {} data of the backup {}.{}", job.app,
                                   job.scope.is_whole() ? "the" : "that", job.source, undo));
     return {};
   }
