@@ -53,7 +53,8 @@ def assert_writers_survive(
     one.run("replace", old)
 
     def details() -> str:
-        return one.run("exec", "terrace", "status", "iam", expect=None) + one.logs()
+        tasks = "exec", f"-node={min(one.nodes('etcd'))}", "docker", "stack", "ps", "--no-trunc", "shop"
+        return one.run("exec", "terrace", "status", "iam", expect=None) + one.run(*tasks, expect=None) + one.logs()
 
     (new,) = until("the group launches a worker", lambda: set(one.nodes("worker")) - {old}, 60, details, eager=True)
     booted = time.time()

@@ -382,9 +382,30 @@ TEST(AppsRollout, AnUpdateThatWaitsForATaskThatDockerHasAbandonedGoesOn) {
   }
 }
 
+TEST(AppsRollout, ASlotThatDockerHasLeftEmptyGetsATaskIfItsPolicyAlwaysGivesOne) {
+  for (const std::string restart : {"any", "on-failure", "none"}) {
+    for (const std::string update : {"completed", "paused"}) {
+      for (const std::string last : {"pending", "shutdown", "complete"}) {
+        SCOPED_TRACE(fmt::format("{}, {}, {}", restart, update, last));
+        Swarm swarm;
+        Json& service = swarm.add_service("web");
+        service["Spec"]["TaskTemplate"]["RestartPolicy"]["Condition"] = restart;
+        service["UpdateStatus"] = {{"State", update}, {"StartedAt", at(0)}};
+        swarm.add_task("web", last, 10);
+        swarm.docker.tasks.back().update({{"DesiredState", "shutdown"}, {"UpdatedAt", at(10)}});
+        EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 39)));
+        EXPECT_EQ(nudged_service(swarm.docker.view(), seconds(kStart + 40)).has_value(),
+                  update == "completed" && (restart == "any" || (restart == "on-failure" && last != "complete")));
+        service["Spec"]["Mode"]["Replicated"]["Replicas"] = 0;
+        EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 40)));
+      }
+    }
+  }
+}
+
 TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
   for (const std::string order : {"stop-first", "start-first"}) {
-    for (const std::string ended : {"shutdown", "failed", "complete", "rejected"}) {
+    for (const std::string ended : {"shutdown", "orphaned", "failed", "complete", "rejected"}) {
       for (const std::string next : {"running", "starting", "failed"}) {
         SCOPED_TRACE(fmt::format("{}, {}, {}", order, ended, next));
         Swarm swarm;
@@ -395,7 +416,7 @@ TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
         swarm.add_task("web", "running", -10);
         swarm.add_task("web", ended, 2);
         swarm.add_task("web", next, 4);
-        const bool is_blameless = ended == "shutdown" && next != "failed";
+        const bool is_blameless = (ended == "shutdown" || ended == "orphaned") && next != "failed";
         EXPECT_EQ(swarm.services(100).at(0).phase, is_blameless ? ServicePhase::kStarting : ServicePhase::kFailed);
         EXPECT_EQ(nudged_service(swarm.docker.view(), seconds(kStart + 5)).has_value(),
                   is_blameless && (order == "stop-first" || next == "running"));

@@ -33,7 +33,7 @@ std::vector<Slot> slots_of(const TaskList& tasks, bool is_global) {
 
 bool is_interrupted(const Service& service, const TaskList& tasks) {
   const auto is_the_reason = [&](const SwarmTask* task) {
-    return (task->state == TaskState::kShutdown || is_done(service, *task)) &&
+    return (task->state == TaskState::kShutdown || task->state == TaskState::kOrphaned || is_done(service, *task)) &&
            service.update.message.ends_with(" " + task->id);
   };
   const auto has_failed = [&](const SwarmTask* task) {

@@ -1,6 +1,7 @@
 #include "node/apps/tasks/stalled_updates.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "docker/labels.h"
 #include "node/apps/tasks/service_update.h"
@@ -23,13 +24,30 @@ bool waits_for_abandoned_task(const Service& service, const TaskList& tasks, Dur
          std::ranges::any_of(tasks, is_abandoned);
 }
 
+// Returns whether a slot has no task, although the service's policy always gives it one. EndingKeeper has the others.
+bool has_empty_slot(const Service& service, const TaskList& tasks, Duration now) {
+  if (!service.is_replicated() || service.task.restart == RestartCondition::kNone || service.task.max_attempts > 0 ||
+      (!service.update.is_done() && service.update.state != UpdateState::kUpdating))
+    return false;
+  const auto is_recent = [&](const SwarmTask* task) { return now - task->updated < kStallTime; };
+  if (now - service.updated < kStallTime || std::ranges::any_of(tasks, is_recent)) return false;
+  const auto is_filled = [&](const Slot& slot) {
+    return slot.task->should_run() ||
+           (slot.task->state == TaskState::kComplete && service.task.restart == RestartCondition::kOnFailure);
+  };
+  const std::vector<Slot> slots = slots_of(tasks, false);
+  return !std::ranges::all_of(slots, is_filled) &&
+         std::cmp_less(std::ranges::count_if(slots, is_filled), service.replicas);
+}
+
 // With start-first, a pending task next to a running one is normal, and the nudge would stop the running one.
 bool needs_nudge(const Service& service, const TaskList& tasks, Duration now) {
   const bool stops_first = service.update.order == UpdateOrder::kStopFirst;
   const auto is_calm = [](const Slot& slot) {
     return std::ranges::none_of(slot.newer, [](const SwarmTask* task) { return task->should_run(); });
   };
-  if (is_interrupted(service, tasks) || waits_for_abandoned_task(service, tasks, now))
+  if (is_interrupted(service, tasks) || waits_for_abandoned_task(service, tasks, now) ||
+      has_empty_slot(service, tasks, now))
     return stops_first || std::ranges::all_of(slots_of(tasks, service.is_global()), is_calm);
 
   TaskList live = tasks;  // the tasks of jobs have another desired state

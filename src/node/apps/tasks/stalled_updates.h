@@ -1,8 +1,9 @@
 // Continues the updates that Docker leaves unfinished although no task has failed. Any change of the service does that.
 // - A change of the swarm's leader can leave two tasks in one slot. If they need the same host port, one stays pending.
 // - Docker pauses an update when it has itself stopped a new task: on a drained node, or as the second one of its slot.
-//   It also does when a new task has done its work.
+//   It also does when a new task has done its work, or its node has left the swarm.
 // - If Docker stops such a task while it is pending, the task never changes again, and the update waits for it forever.
+// - Docker fills an empty slot only when the service changes. Two updates at once can each stop one task of a slot.
 #pragma once
 
 #include <optional>
