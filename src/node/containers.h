@@ -110,7 +110,8 @@ class Containers final : public Reporter {
       {parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints, log_, [this] { follow_disk(); }}};
   DataDisk disk_;
   WriterPause pause_{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_};
-  OverlayKeeper overlay_{{parts_.effects.loop, docker_, processes_, parts_.effects.files, log_, parts_.root, parts_.settings.address}};
+  OverlayKeeper overlay_{
+      {parts_.effects.loop, docker_, processes_, parts_.effects.files, log_, parts_.root, parts_.settings.address}};
   DockerProbes probes_{docker_,     parts_.effects.network,  parts_.effects.network,
                        parts_.root, parts_.settings.address, "s3." + parts_.settings.region + ".amazonaws.com"};
   RebootTrial trial_{probes_,

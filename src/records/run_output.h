@@ -12,7 +12,7 @@ namespace terrace::inline records {
 // The application is in its key, which a policy can restrict.
 struct OutputRequest {
   std::string run;
-  uint64_t position = 0;  // OutputPage::next of the page before
+  uint64_t position = 0;   // OutputPage::next of the page before
   bool takes_raw = false;  // see raw_text(); the programs of 0.4.0 neither send nor read that
 };
 

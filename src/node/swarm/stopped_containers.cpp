@@ -35,7 +35,8 @@ std::string written_layer(const Json& container) {
 
 std::vector<StoppedContainer> stopped_containers(const std::vector<Json>& inspected) {
   std::multimap<Duration, const Json*, std::greater<>> newest_first;
-  for (const Json& each : inspected) newest_first.emplace(aws::timestamp_at(object_at(each, "State"), "FinishedAt"), &each);
+  for (const Json& each : inspected)
+    newest_first.emplace(aws::timestamp_at(object_at(each, "State"), "FinishedAt"), &each);
   std::vector<StoppedContainer> stopped;
   std::set<std::string> ended, crashed;  // replicas
   for (const auto& [time, container] : newest_first) {
