@@ -18,11 +18,11 @@
 #include "docker/labels.h"
 #include "node/apps/deploy/lock_ports.h"
 #include "node/apps/deploy/step.h"
-#include "node/apps/deploy/stops.h"
 #include "node/apps/tasks/endings.h"
 #include "node/apps/tasks/volume_lock.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/volumes/holds.h"
+#include "node/apps/volumes/rollout.h"
 
 namespace terrace::node {
 

@@ -15,12 +15,4 @@ StoppedServices due_stops(const AppView& view, const StoppedServices& present) {
   return is_finishing ? first : wanted;
 }
 
-Scales scales_in_effect(const AppRecord& record, const Composition& composition) {
-  Scales scales = record.target.scales;
-  for (const auto& [name, service] : read_services(composition)) {
-    if (record.stopped.contains(name) && !service.is_idle()) scales[name] = 0;
-  }
-  return scales;
-}
-
 }  // namespace terrace::node

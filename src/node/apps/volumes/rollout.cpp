@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include "base/shell.h"
-#include "node/apps/deploy/stops.h"
 #include "node/apps/volumes/first_starts.h"
 #include "node/apps/volumes/known_data.h"
 
@@ -66,6 +65,14 @@ Result<VolumeLedger, RolloutRefusal> unless_cut_off(const VolumeView& view, cons
 }
 
 }  // namespace
+
+Scales scales_in_effect(const AppRecord& record, const Composition& composition) {
+  Scales scales = record.target.scales;
+  for (const auto& [name, service] : read_services(composition)) {
+    if (record.stopped.contains(name) && !service.is_idle()) scales[name] = 0;
+  }
+  return scales;
+}
 
 PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
                                    const AppRecord& record) {

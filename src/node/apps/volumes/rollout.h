@@ -22,6 +22,9 @@ struct RolloutRefusal {
   std::set<std::string> missing_volumes = {};
 };
 
+// Returns the target's scales, with 0 for each service that is stopped.
+Scales scales_in_effect(const AppRecord& record, const Composition& composition);
+
 // Returns the request for the rollout of `record`, whose version is `composition`.
 PlacementRequest placement_request(const std::string& app, const Composition& composition, const DesiredApp& desired,
                                    const AppRecord& record);
