@@ -44,7 +44,9 @@ target_link_libraries(node PRIVATE data_scripts)
 
 file(GLOB page_files CONFIGURE_DEPENDS src/cli/views/pages/*)
 terrace_embed(page_files terrace::cli::page_files ${PROJECT_SOURCE_DIR}/src/cli/views/pages ${page_files})
-target_link_libraries(cli PRIVATE page_files)
+find_path(DYGRAPHS_FOLDER dygraph.min.js PATHS /usr/share/javascript/dygraphs NO_CMAKE_FIND_ROOT_PATH REQUIRED)
+terrace_embed(graph_library terrace::cli::graph_library ${DYGRAPHS_FOLDER} ${DYGRAPHS_FOLDER}/dygraph.min.js)
+target_link_libraries(cli PRIVATE page_files graph_library)
 
 file(GLOB emulator_files CONFIGURE_DEPENDS emulator/*.py)
 terrace_embed(emulator_files terrace::lab::emulator_files ${PROJECT_SOURCE_DIR}/emulator ${emulator_files})

@@ -25,8 +25,10 @@ Task<Result<StackSettings>> read_stack_settings(DurableStore& store) {
   if (!backups.ok()) co_return Failure{backups.error()};
   const Result<Stored<DiskSettings>> disks = co_await kDiskSettings.read(store);
   if (!disks.ok()) co_return Failure{disks.error()};
+  const Result<Stored<WebhookSettings>> webhook = co_await kWebhookSettings.read(store);
+  if (!webhook.ok()) co_return Failure{webhook.error()};
   co_return StackSettings{https->value.value_or(HttpsSettings()), apps->value.value_or(ListedApps()), backups->value,
-                          disks->value.value_or(DiskSettings())};
+                          disks->value.value_or(DiskSettings()), webhook->value};
 }
 
 }  // namespace terrace::inline app

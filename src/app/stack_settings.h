@@ -20,6 +20,7 @@ struct StackSettings {
   std::map<std::string, ListedApp> applications = {};
   std::optional<BackupSettings> backups = {};
   DiskSettings disks = {};
+  std::optional<WebhookSettings> webhook = {};
 
   // Returns null if the application is not listed.
   const ListedApp* find(const std::string& app) const;

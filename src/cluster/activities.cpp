@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "aws/provider/advice.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/json_fields.h"
@@ -21,29 +22,13 @@ Task<Result<std::vector<ScalingActivity>, aws::ApiError>> read_activities(aws::B
   std::vector<ScalingActivity> activities;
   for (const nlohmann::json& each : list_at(*response, "Activities")) {
     activities.push_back({whole_seconds(aws::timestamp_at(each, "StartTime")), text_at(each, "Description"),
-                          text_at(each, "StatusCode"), text_at(each, "StatusMessage")});
+                          text_at(each, "StatusCode"), text_at(each, "StatusMessage"),
+                          aws::launch_advice(text_at(each, "StatusMessage"))});
   }
   // AWS lists activities that are in progress first, whatever their age.
   std::stable_sort(activities.begin(), activities.end(),
                    [](const ScalingActivity& a, const ScalingActivity& b) { return a.started_s > b.started_s; });
   co_return activities;
-}
-
-std::vector<ScalingActivity> failed_launches(const std::vector<ScalingActivity>& activities) {
-  std::vector<ScalingActivity> failed;
-  int64_t launched_s = 0;
-  for (const ScalingActivity& each : activities) {
-    if (!each.description.starts_with("Launching")) continue;
-    // A group launches several instances at once, and only some of them may fail.
-    if (each.started_s < launched_s) break;
-    if (each.status != "Failed" && each.status != "Cancelled") {
-      launched_s = each.started_s;
-    } else if (std::none_of(failed.begin(), failed.end(),
-                            [&](const ScalingActivity& known) { return known.message == each.message; })) {
-      failed.push_back(each);
-    }
-  }
-  return failed;
 }
 
 }  // namespace terrace::cluster

@@ -178,22 +178,6 @@ Task<Result<bool, aws::ApiError>> describe_templates(aws::Backend& backend, std:
 
 }  // namespace
 
-int64_t Group::in_service() const {
-  return std::count_if(nodes.begin(), nodes.end(), [](const Node& node) { return node.in_service(); });
-}
-
-bool Group::is_outdated(const Node& node) const {
-  return !node.template_version.empty() && node.template_version != template_version && !node.has_grown;
-}
-
-std::vector<Node> Group::outdated() const {
-  std::vector<Node> old;
-  for (const Node& node : nodes) {
-    if (is_outdated(node)) old.push_back(node);
-  }
-  return old;
-}
-
 Task<Result<std::vector<Group>, aws::ApiError>> read_groups(aws::Backend& backend, std::string cluster,
                                                             std::string role) {
   Json params = Json::object();

@@ -224,6 +224,7 @@ void describe(Fields& fields, AppsReport& report) {
   fields.optional("usage", report.usage);
   fields.optional("requests", report.requests);
   fields.optional("container_network", report.container_network);
+  fields.optional("webhook_error", report.webhook_error);
 }
 
 }  // namespace terrace::inline records

@@ -197,6 +197,7 @@ struct AppsReport {
   std::optional<Usage> usage = {};             // reports from before 0.4.0 may lack it
   std::vector<PendingRequest> requests = {};   // the oldest first
   std::string container_network = {};          // 0.4.0 does not report it
+  std::string webhook_error = {};              // sentences, while messages can't be delivered
 };
 
 void describe(Fields& fields, AppReport& app);

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "records/etcd_recovery.h"
+#include "records/load_history.h"
+#include "records/messages.h"
 #include "records/run_input.h"
 
 namespace terrace::inline records {
@@ -147,6 +149,10 @@ const Record<DataRequest> kDataRequest = declare_record<DataRequest>(
     "etcd/apps/jobs/{ID}.json", 2 * kMiB, "a request for one of those", kDelete, RecordKind::kPassing);
 const Record<CancelRequest> kJobCancel = declare_record<CancelRequest>(
     "etcd/apps/jobs/{ID}.cancel", 4 * kKiB, "`apps cancel` for one of those", kDelete, RecordKind::kPassing);
+const Record<MessageBook> kMessageBook = declare_record<MessageBook>(
+    "etcd/apps/messages.json", 4 * kMiB, "what the webhook was told, and the messages that wait", kDelete);
+const Record<LoadDay> kLoadDay = declare_record<LoadDay>(
+    "etcd/apps/load/{NUMBER}.json", 32 * kMiB, "a day of each application's load", kDelete, RecordKind::kPassing);
 
 const Record<AlarmSettings> kAlarmSettings = declare_record<AlarmSettings>(
     "etcd/settings/alarms.json", 64 * kKiB, "where the alarms' metrics go", "Run \"terrace up alarms\".");
@@ -158,6 +164,9 @@ const Record<BackupSettings> kBackupSettings = declare_record<BackupSettings>(
     "etcd/settings/backups.json", 64 * kKiB, "the bucket and the schedule of backups", "Run \"terrace up backups\".");
 const Record<DiskSettings> kDiskSettings = declare_record<DiskSettings>(
     "etcd/settings/disks.json", 4 * kKiB, "how often kept disks get a snapshot", "Run \"terrace up etcd\".");
+const Record<WebhookSettings> kWebhookSettings = declare_record<WebhookSettings>(
+    "etcd/settings/webhook.json", 4 * kKiB, "that there is a webhook, and the request for a test",
+    "Run \"terrace webhook set\".");
 
 const std::vector<CatalogEntry>& catalog() {
   return g_catalog;

@@ -84,6 +84,7 @@ extern const Record<HttpsSettings> kHttpsSettings;
 extern const Record<ListedApps> kListedApps;
 extern const Record<BackupSettings> kBackupSettings;
 extern const Record<DiskSettings> kDiskSettings;
+extern const Record<WebhookSettings> kWebhookSettings;
 
 struct CatalogEntry {
   RecordKind kind;

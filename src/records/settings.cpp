@@ -25,6 +25,11 @@ void describe(Fields& fields, AlarmSettings& settings) {
   fields.required("namespace", settings.metrics);
 }
 
+void describe(Fields& fields, WebhookSettings& settings) {
+  fields.required("since", AsTime{settings.since});
+  fields.required("request", settings.request);
+}
+
 void describe(Fields& fields, HttpsSettings& settings) {
   fields.required("domain", settings.domain);
   fields.optional("more_domains", settings.more_domains);

@@ -50,6 +50,12 @@ struct ListedApp {
 
 using ListedApps = std::map<std::string, ListedApp>;  // the stack deletes the object with the last one
 
+// `terrace webhook` writes it. The URL is in Parameter Store.
+struct WebhookSettings {
+  int64_t since = 0;    // when the cluster got a webhook, in seconds since 1970
+  std::string request;  // the ID of the last test
+};
+
 // Asks the nodes of a role to apply a version of their configuration now.
 struct ApplyRequest {
   std::string version;
@@ -58,6 +64,7 @@ struct ApplyRequest {
 void describe(Fields& fields, AlarmSettings& settings);
 void describe(Fields& fields, HttpsSettings& settings);
 void describe(Fields& fields, BackupSettings& settings);
+void describe(Fields& fields, WebhookSettings& settings);
 void describe(Fields& fields, ListedApps& apps);
 void describe(Fields& fields, ApplyRequest& request);
 

@@ -16,7 +16,7 @@ set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repair
 # These start last, so that no long case runs alone at the end.
 set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
-set(idle_classes Silence KeepingData BadUpdate ComposeUp Endings)
+set(idle_classes Silence KeepingData BadUpdate ComposeUp Endings Messages)
 # These emulate processors, and take two slots.
 set(qemu_classes Machines SharedVolumes VirtualAddresses SurvivingUnflushed)
 

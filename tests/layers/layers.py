@@ -12,9 +12,9 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
     "app": ["", "compat", "versions", "registry", "volumes", "render", "admission", "backups"],
-    "node": ["runtime", "boot", "etcd", "swarm", "repair", "proxy", "database", "apps/tasks", "apps/volumes",
+    "node": ["runtime", "boot", "etcd", "swarm", "repair", "health", "proxy", "database", "apps/tasks", "apps/volumes",
              "apps/state", "apps/history", "apps/registry", "apps/output", "apps/runs", "apps/deploy",
-             "apps/disks", "apps/placement", "apps/data", "apps/inbox", "apps", "worker", "updates", ""],
+             "apps/disks", "apps/placement", "apps/data", "apps/inbox", "apps/watch", "apps", "worker", "updates", ""],
     "cluster": ["", "directory", "secrets", "names", "account", "edits", "node_config", "states", "health", "etcd",
                 "nodes", "run", "apps/project", "apps", "apps/data", "transfer", "selftest"],
     "cli": ["", "views", "run", "run/cluster", "run/providers", "run/stacks", "commands", "commands/apps", "commands/lab",

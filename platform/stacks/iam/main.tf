@@ -96,7 +96,7 @@ locals {
         Sid      = "ReadSecretsOfApplications"
         Effect   = "Allow"
         Action   = ["ssm:GetParameter", "ssm:GetParameters"]
-        Resource = ["${local.parameters}/apps/registries", "${local.parameters}/apps/secrets/*"]
+        Resource = ["${local.parameters}/apps/registries", "${local.parameters}/apps/secrets/*", "${local.parameters}/apps/webhook"]
       },
       {
         Sid      = "FollowTheLoad"

@@ -14,7 +14,7 @@ locals {
   # 30 days: etcd's marker, the nodes' reports on their data, configurations, agents, and the applications' versions.
   short_lived = formatlist("etcd/%s", [
     "snapshots/", "status.json", "machines.json", "backup.json", "upgrade.json", "requests/", "certificates/",
-    "apps/status.json", "apps/bell.json", "apps/requests/", "apps/answers/", "apps/runs", "problems/",
+    "apps/status.json", "apps/bell.json", "apps/requests/", "apps/answers/", "apps/runs", "problems/", "apps/load/",
   ])
 }
 

@@ -51,6 +51,7 @@ constexpr Command kSetupCommands[] = {
 
 constexpr Command kMaintenanceCommands[] = {
     {"alarms", "List or test the alarms that send email to the operators", alarms_command},
+    {"webhook", "Set or test the webhook that hears of deploys and problems", webhook_command},
     {"autorepair", "Show, pause or resume the replacement of failed nodes", autorepair_command},
     {"config", "Show, compare or push the configuration of nodes", config_command},
     {"database", "Restore an RDS server to a point in time", database_command},
@@ -106,9 +107,9 @@ constexpr CommandGroup kCommandGroups[] = {
 };
 
 // The commands whose first argument is a subcommand.
-constexpr std::array<std::string_view, 15> kWithSubcommands = {
+constexpr std::array<std::string_view, 16> kWithSubcommands = {
     "alarms", "apps", "backend",  "certs",     "cloudtrail", "config", "database", "etcd",
-    "keys",   "lab",  "metadata", "providers", "session",    "state",  "workspace"};
+    "keys",   "lab",  "metadata", "providers", "session",    "state",  "webhook",  "workspace"};
 
 // The commands that report their work on standard output, with its warnings. All others print a result there.
 constexpr std::array<std::string_view, 14> kReporting = {"apply",  "destroy", "doctor",  "down",    "get",

@@ -62,6 +62,7 @@ int import_command(Context& context, const Arguments& arguments);
 int lab_command(Context& context, const Arguments& arguments);
 int keys_command(Context& context, const Arguments& arguments);
 int alarms_command(Context& context, const Arguments& arguments);
+int webhook_command(Context& context, const Arguments& arguments);
 int autorepair_command(Context& context, const Arguments& arguments);
 int updates_command(Context& context, const Arguments& arguments);
 int machines_command(Context& context, const Arguments& arguments);

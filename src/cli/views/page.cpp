@@ -83,6 +83,21 @@ std::string html_text(std::string_view text) {
   return out;
 }
 
+std::string html_table(const HtmlRows& rows) {
+  if (rows.size() < 2) return {};
+  std::string text = "<table>\n";
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    text += i == 0 ? "<thead><tr>" : i == 1 ? "<tbody><tr>" : "<tr>";
+    for (std::size_t column = 0; column < rows[i].size(); ++column) {
+      const std::string cell = html_text(rows[i][column]);
+      text += i == 0 ? "<th scope=\"col\">" + cell + "</th>"
+                     : fmt::format("<td data-label=\"{}\">{}</td>", html_text(rows[0][column]), cell);
+    }
+    text += i == 0 ? "</tr></thead>\n" : "</tr>\n";
+  }
+  return text + "</tbody></table>\n";
+}
+
 std::string html_of_terminal(std::string_view text) {
   std::string out;
   std::string classes;
@@ -151,10 +166,13 @@ std::string stack_graph(const std::vector<GraphStack>& stacks) {
       right, layout.height + 2 * kMargin, lines, boxes);
 }
 
-std::string page_text(const std::string& title, const std::string& subtitle, const std::string& body, PageKind kind) {
+std::string page_text(const std::string& title, const std::string& subtitle, const std::string& body, PageKind kind,
+                      bool has_graphs) {
   const bool is_live = kind == PageKind::kLive;
   const std::string_view style = file("page.css");
-  const std::string_view script = file("page.js");
+  std::string script(file("page.js"));
+  if (is_live) script += file("live.js");
+  if (has_graphs) script += fmt::format("{}\n{}", graph_library().front().content, file("graphs.js"));
   return fmt::format(
       "<!doctype html>\n<html lang=\"en\"{}>\n<head>\n<meta charset=\"utf-8\">\n"
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"

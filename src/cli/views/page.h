@@ -15,10 +15,16 @@ namespace terrace::cli {
 
 // Returns the embedded files of src/cli/views/pages.
 std::span<const EmbeddedFile> page_files();
+// Returns the script of dygraphs.
+std::span<const EmbeddedFile> graph_library();
 
 // Escapes text for HTML content and quoted attributes. Control characters, including bidirectional ones, are written as
 // "\u202e".
 std::string html_text(std::string_view text);
+
+// Renders a table. Cells are plain text, and the first row is the heading. Without another row it is empty.
+using HtmlRows = std::vector<std::vector<std::string>>;
+std::string html_table(const HtmlRows& rows);
 
 // Like html_text(), for terminal output. Keeps its colours.
 std::string html_of_terminal(std::string_view text);
@@ -41,7 +47,7 @@ enum class PageKind : uint8_t {
 
 // Returns a complete page. `subtitle` and `body` are HTML.
 std::string page_text(const std::string& title, const std::string& subtitle, const std::string& body,
-                      PageKind kind = PageKind::kFile);
+                      PageKind kind = PageKind::kFile, bool has_graphs = false);
 // Prints the error and returns false if the file cannot be written.
 bool write_page(const Context& context, const std::string& path, const std::string& text);
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "cli/views/table.h"
-#include "cluster/health/health_updates.h"
+#include "node/health/health_updates.h"
 
 namespace terrace::cli {
 
@@ -13,7 +13,7 @@ namespace {
 std::vector<std::string> version_cells(const Machine& machine) {
   const NodeVersions& versions = machine.versions;
   const char* no_update = versions == NodeVersions() ? "unknown" : "-";
-  return {role_of(machine), cluster::system_text(versions) + (versions.pinned.empty() ? "" : " (pinned)"),
+  return {role_of(machine), node::system_text(versions) + (versions.pinned.empty() ? "" : " (pinned)"),
           versions.docker.empty() ? "unknown" : versions.docker, versions.update.empty() ? no_update : versions.update};
 }
 

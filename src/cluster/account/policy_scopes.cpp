@@ -57,7 +57,7 @@ constexpr std::string_view kReadersKeys =
     "etcd/apps/rotations/* etcd/apps/status.json etcd/apps/volumes.json etcd/apps/wanted/* etcd/backup.json "
     "etcd/certificates/*.pem etcd/cluster.json etcd/initial-cluster etcd/machines.json etcd/nodes/* etcd/problems/* "
     "etcd/repairs.json etcd/roll-record.json etcd/settings/* etcd/status.json etcd/upgrade.json lock.json "
-    "etcd/updates.json";
+    "etcd/updates.json etcd/apps/load/* etcd/apps/messages.json";
 
 // What lists resources or shows their settings, beside Describe* and List*.
 constexpr std::string_view kOtherDescriptions =

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "app/pending_requests.h"
 #include "cluster/apps/run.h"
 #include "cluster/data_requests.h"
-#include "cluster/pending_requests.h"
 
 namespace terrace::cluster {
 

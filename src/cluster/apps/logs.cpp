@@ -250,7 +250,8 @@ LogReader run_output(Apps& apps, const LogSources& sources, const Run& run, uint
 
 LogReader task_output(Apps& apps, const LogSources& sources, const std::string& app, const std::string& task,
                       uint64_t lines) {
-  const LogRequest request{app, service_of_task(task), lines, rfc3339(apps.cluster.aws_time() - kTaskOutputAge), task};
+  const LogRequest request{app, service_of_task(task), lines, rfc3339(apps.cluster.aws_time() - kTaskOutputAge),
+                           task == service_of_task(task) ? "" : task};
   LogReader reader(apps, request);
   if (sources.is_in_group(request.service)) reader.use_group(sources.group, {{request.service, 1}});
   return reader;

@@ -60,7 +60,7 @@ class LogReader {
 
 // Returns a reader of the output of a run, which begins with its last `lines` lines.
 LogReader run_output(Apps& apps, const LogSources& sources, const Run& run, uint64_t lines);
-// The same for a task that has exited lately. `task` is a name as in ServiceView::failed_task.
+// The same for a task that has exited lately. `task` is a name as in ServiceView::failed_task, or a service.
 LogReader task_output(Apps& apps, const LogSources& sources, const std::string& app, const std::string& task,
                       uint64_t lines);
 

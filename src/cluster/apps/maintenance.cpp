@@ -5,8 +5,8 @@
 #include "base/age.h"
 #include "base/encoding.h"
 #include "cluster/apps/project/folder.h"
-#include "cluster/health/health_nodes.h"
 #include "cluster/wait.h"
+#include "node/health/health_nodes.h"
 
 namespace terrace::cluster {
 
@@ -57,7 +57,7 @@ Status<> await_maintenance(Apps& apps, const std::string& app, const std::string
       return fail_with(Error::kConflict, "Somebody else has changed the maintenance of " + app,
                        fmt::format("To see who, run \"terrace apps history {}\".", app));
     const std::string awaited =
-        is_seen ? "the proxy of " + some_of({all.lagging_proxies.begin(), all.lagging_proxies.end()})
+        is_seen ? "the proxy of " + node::some_of({all.lagging_proxies.begin(), all.lagging_proxies.end()})
                 : "the swarm leader";
     wait.timed_out = {Error::kTimeout, "The change has not reached " + awaited};
     apps.reporter.progress("Waiting for " + awaited);

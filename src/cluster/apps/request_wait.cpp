@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include "app/pending_requests.h"
 #include "base/age.h"
 #include "cluster/apps/logs.h"
-#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 #include "docker/task_spec.h"
 

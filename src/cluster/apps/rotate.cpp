@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 #include <utility>
-#include "cluster/pending_requests.h"
+#include "app/pending_requests.h"
 #include "cluster/wait.h"
 #include "node/database/database_url.h"
 

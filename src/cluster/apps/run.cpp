@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
+#include "app/pending_requests.h"
 #include "cluster/data_requests.h"
-#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 #include "docker/task_input.h"
 #include "records/run_input.h"

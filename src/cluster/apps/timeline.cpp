@@ -8,7 +8,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/activities.h"
-#include "cluster/health/health_restore.h"
+#include "node/health/health_restore.h"
 
 namespace terrace::cluster {
 
@@ -82,7 +82,7 @@ class TimelineReader {
     const std::optional<Marker> marker = are_settled ? std::nullopt : read(kMarker);
     for (const AutomaticRestore& each : recovery.restores) {
       if (each.has_happened(marker))
-        add({{each.time, "repair", each.instance, restore_text(each), outcome::kSucceeded}});
+        add({{each.time, "repair", each.instance, node::restore_text(each), outcome::kSucceeded}});
     }
   }
 

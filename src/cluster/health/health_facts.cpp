@@ -184,15 +184,6 @@ bool is_recent_report(const std::string& time, Duration now) {
   return written && whole_seconds(now) - whole_seconds(*written) <= kReportTimeout_s;
 }
 
-bool HealthFacts::has(Unreadable::Part part) const {
-  return std::none_of(unreadable.begin(), unreadable.end(), [&](const Unreadable& each) { return each.part == part; });
-}
-
-const Group* HealthFacts::group(std::string_view role) const {
-  const auto found = std::find_if(groups.begin(), groups.end(), [&](const Group& each) { return each.role == role; });
-  return found == groups.end() ? nullptr : &*found;
-}
-
 Task<Result<std::map<std::string, NodeCondition>>> read_member_conditions(DurableStore& bucket) {
   const Result<std::vector<std::string>> keys = co_await bucket.list_keys(kMemberProblems.prefix());
   if (!keys.ok()) co_return Failure{keys.error()};

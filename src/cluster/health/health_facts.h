@@ -17,48 +17,17 @@
 #include "cluster/kept_disks.h"
 #include "cluster/secrets/certificates.h"
 #include "cluster/values.h"
-#include "records/catalog.h"
-#include "records/etcd.h"
-#include "records/etcd_recovery.h"
-#include "records/repairs.h"
+#include "node/health/facts.h"
 
 namespace terrace::cluster {
 
-// Leaders report within seconds of a change, and at least every 75 seconds. With this timeout a monitor learns of a
-// missing report within two minutes.
-inline constexpr int64_t kReportTimeout_s = 100;
-// A node that has not registered by then is no longer just booting.
-inline constexpr int64_t kBootTimeout_s = 5 * 60;
+using node::HealthArea;
+using node::kBootTimeout_s;
+using node::kReportTimeout_s;
+using node::Unreadable;
+
 // Returns whether a report with this RFC 3339 time is within the timeout. `now` is by AWS's clock.
 bool is_recent_report(const std::string& time, Duration now);
-
-// The first three areas decide whether the cluster has formed.
-enum class HealthArea : uint8_t { kEtcd, kNodes, kSwarm, kEtcdUpkeep, kApplications, kUpkeep };
-
-// A part that could not be read or parsed. The verdict leaves out everything that depends on it.
-struct Unreadable {
-  enum class Part : uint8_t {
-    kGroups,
-    kActivities,
-    kEtcd,
-    kMachines,
-    kSwarm,
-    kSnapshots,
-    kCa,
-    kImages,
-    kConditions,
-    kRepairs,
-    kAlarms,
-    kHttps,
-    kCertificates,
-    kDisks,
-    kEbs,
-    kRecords  // those of the bucket that no other part has
-  };
-  Part part = Part::kGroups;
-  std::string why;
-  bool is_denied = false;  // a retry will not help
-};
 
 // A state with objects, whose stack has no configuration in the cluster directory.
 struct FolderlessState {
@@ -71,24 +40,11 @@ struct FolderlessState {
   state::State state;
 };
 
-struct HealthFacts {
-  int64_t now_s = 0;  // by AWS's clock
-  std::vector<Unreadable> unreadable;
-  size_t withheld_records = 0;  // that the read-only policy does not cover
-
-  std::vector<Group> groups;
-  std::map<std::string, std::vector<ScalingActivity>> activities;  // by role
-  std::map<std::string, Image> images;                             // those that are still published, by ID
-
-  std::optional<Marker> marker;
-  std::optional<EtcdRecovery> recovery = EtcdRecovery();  // nullopt if it can't be read
-  std::optional<ClusterReport> etcd;
-  int64_t etcd_stored_s = 0;  // when S3 stored the report
-  std::vector<Machine> machines;
-  std::optional<int64_t> machines_stored_s;                // nullopt without a registry
-  std::map<std::string, NodeCondition> member_conditions;  // from the bucket, by instance
-  std::optional<RepairRecord> repairs;                     // nullopt unless it was read
-  std::vector<std::string> snapshots;                      // keys in the bucket
+// Adds what only an operator reads.
+struct HealthFacts : node::ClusterFacts {
+  size_t withheld_records = 0;          // that the read-only policy does not cover
+  std::map<std::string, Image> images;  // those that are still published, by ID
+  std::vector<std::string> snapshots;   // keys in the bucket
   bool is_ca_published = false;
 
   std::vector<std::string> alarm_emails;  // empty unless the recipients were asked for
@@ -97,12 +53,6 @@ struct HealthFacts {
   bool wants_https = false;  // false unless the targets were asked for
   HttpsTargets https_targets;
 
-  bool wants_containers = false;
-  std::optional<AppsReport> swarm;
-  int64_t swarm_stored_s = 0;
-
-  std::optional<DiskBook> disks;  // nullopt unless it was read, with its settings
-  DiskSettings disk_settings;
   std::vector<TaggedVolume> ebs_volumes;
   std::vector<TaggedSnapshot> ebs_snapshots;
   std::string region;  // these two are for the commands that delete those
@@ -123,9 +73,6 @@ struct HealthFacts {
   std::vector<std::string> unshared_stacks;  // with local states, while the others are shared
   Additions additions;
   std::string additions_skipped;  // why nothing was searched for; empty if it was
-
-  bool has(Unreadable::Part part) const;  // whether the part was read without an error
-  const Group* group(std::string_view role) const;
 };
 
 // Returns whether the stack has changes that wait for a refused edit to be undone.

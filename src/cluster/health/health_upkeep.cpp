@@ -49,6 +49,15 @@ void judge_image(const HealthFacts& facts, const Group& group, std::vector<Probl
                       "terrace image"});
 }
 
+void add_unsealed_backups(const HealthFacts& facts, const std::string& app, std::vector<Problem>& problems) {
+  const auto root = std::ranges::find(facts.certificates, kRootCa, &CertificateReport::name);
+  const bool has_root_ca = root != facts.certificates.end() && root->certificate;
+  problems.push_back({Problem::Level::kNotice, HealthArea::kApplications, "backup_unsealed",
+                      "The backups can be read only with a key in the cluster's region",
+                      "Once the cluster has a root CA, each application's next backup stores its password for certs/.",
+                      has_root_ca ? "terrace apps backup " + app : "terrace certs create"});
+}
+
 void judge_alarms(const HealthFacts& facts, std::vector<Problem>& problems) {
   if (!facts.alarm_recipients) {
     problems.push_back({Problem::Level::kWarning, HealthArea::kUpkeep, "alarms_missing", "The cluster has no alarms",
@@ -166,9 +175,12 @@ void judge_directory(const HealthFacts& facts, std::vector<Problem>& problems) {
 
 }  // namespace
 
-std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works) {
+std::vector<Problem> upkeep_problems(const HealthFacts& facts, const Verdict& verdict) {
   using Part = Unreadable::Part;
+  const bool etcd_works = verdict.etcd_works;
   std::vector<Problem> problems;
+  if (verdict.covers_applications && facts.swarm->data && !facts.swarm->data->unsealed.empty())
+    add_unsealed_backups(facts, *facts.swarm->data->unsealed.begin(), problems);
   if (etcd_works && facts.has(Part::kCa) && !facts.is_ca_published)
     problems.push_back({Problem::Level::kWarning, HealthArea::kEtcdUpkeep, "ca_missing",
                         "The CA of etcd is not published",

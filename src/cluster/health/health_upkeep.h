@@ -7,7 +7,7 @@
 
 namespace terrace::cluster {
 
-// `etcd_works` means that etcd has a quorum, so it must have a CA and take snapshots.
-std::vector<Problem> upkeep_problems(const HealthFacts& facts, bool etcd_works);
+// `verdict` is that of judge_cluster().
+std::vector<Problem> upkeep_problems(const HealthFacts& facts, const Verdict& verdict);
 
 }  // namespace terrace::cluster

@@ -27,6 +27,7 @@ bool explains(const ProblemGroup& group, const Problem& effect) {
 
 std::vector<ProblemGroup> group_problems(const std::vector<Problem>& problems) {
   std::vector<Problem> causes_first = problems;
+  std::ranges::stable_partition(causes_first, [](const Problem& each) { return each.code == "app_crash_loop"; });
   std::ranges::stable_partition(causes_first, is_failed_node);
   std::vector<ProblemGroup> groups;
   for (Problem& each : causes_first) {

@@ -54,7 +54,7 @@ class AwsRollEffects final : public RollEffects {
 
   std::vector<ScalingActivity> failed_launches(const Group& group) override {
     const auto activities = cluster_.loop.run(read_activities(cluster_.aws(), group.name));
-    return activities.ok() ? cluster::failed_launches(*activities) : std::vector<ScalingActivity>();
+    return activities.ok() ? node::failed_launches(*activities) : std::vector<ScalingActivity>();
   }
 
   Result<NodeVolumes> volumes_on(const std::vector<Node>& nodes) override {

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "cluster/health/health_nodes.h"
 #include "cluster/leader_requests.h"
 #include "cluster/may_change.h"
 #include "cluster/wait.h"
+#include "node/health/health_nodes.h"
 
 namespace terrace::cluster {
 
@@ -67,7 +67,8 @@ Status<> hold_updates(Directory& directory, const std::string& why, Duration tim
   const UpdateReport report = TRY(request_update(directory, request, timeout));
   std::string text = "Updates are held: no node begins a reboot until you run \"terrace updates resume\".";
   if (!report.rebooting.empty())
-    text += "\nThese nodes may already be rebooting: " + some_of({report.rebooting.begin(), report.rebooting.end()});
+    text +=
+        "\nThese nodes may already be rebooting: " + node::some_of({report.rebooting.begin(), report.rebooting.end()});
   directory.reporter.event({{"held", true}, {"rebooting", report.rebooting}}, text);
   return {};
 }
@@ -92,10 +93,10 @@ Status<> resume_updates(Directory& directory, Duration timeout) {
   std::string text = "Updates are resumed.";
   if (before.updates && before.updates->hold)
     text += " Nodes take the newest release. Until another is published, that is the one that was held.";
-  if (!dismissed.empty()) text += " These nodes no longer count as failed: " + some_of(dismissed);
+  if (!dismissed.empty()) text += " These nodes no longer count as failed: " + node::some_of(dismissed);
   nlohmann::ordered_json event{{"held", false}, {"dismissed", dismissed}};
   if (!skipped.empty()) {
-    text += "\nThe other nodes skip these releases: " + some_of({skipped.begin(), skipped.end()});
+    text += "\nThe other nodes skip these releases: " + node::some_of({skipped.begin(), skipped.end()});
     event["skipped"] = skipped;
   }
   directory.reporter.event(event, text);

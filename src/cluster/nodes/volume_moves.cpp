@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "app/pending_requests.h"
 #include "base/text.h"
 #include "cluster/data_requests.h"
 #include "cluster/edits/node_volumes.h"
 #include "cluster/health/health_facts.h"
 #include "cluster/nodes/roll_effects.h"
-#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {

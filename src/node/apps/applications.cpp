@@ -74,6 +74,9 @@ Applications::Applications(const Parts& parts)
       digests_({parts.clock, tasks_, parts.client, parts.store, parts.docker, stacks_.settings(),
                 parts.settings.cluster, parts.log}),
       images_(parts.clock, tasks_, parts.client, parts.store, parts.settings.cluster, parts.log),
+      load_(parts.clock, tasks_, parts.store, parts.log),
+      messenger_({parts.loop, tasks_, parts.network, parts.client, parts.store, parts.etcd, endpoint_, *parts.groups,
+                  parts.settings.cluster, parts.log}),
       warnings_(parts.log) {}
 
 std::optional<DiskKeeper> Applications::disk_keeper(const Parts& parts) {
@@ -266,6 +269,11 @@ void Applications::reconcile_databases(bool was_deploying) {
 Task<Status<>> Applications::publish() {
   AppsReport current = report();
   std::function<Usage()> usage = [this] { return usage_of(observed_.docker(), observed_.reports()); };
+  load_.reconcile(current, usage, observed_.reports());
+  const StackSettings& settings = stacks_.settings();
+  if (settings.webhook && messenger_.is_due(*settings.webhook))
+    messenger_.start({*settings.webhook, current, history_.history(),
+                      disks_ ? std::optional(disks_->book()) : std::nullopt, settings.disks});
   co_return co_await publisher_.publish(std::move(current), std::move(usage));
 }
 
@@ -295,6 +303,7 @@ AppsReport Applications::report() const {
   gossip_.add_to(report);
   data_.add_to(report);
   history_.add_to(report);
+  if (stacks_.settings().webhook) messenger_.add_to(report, *stacks_.settings().webhook);
   report.architectures = worker_architectures(observed_.docker().nodes);
   if (!routes_id_.empty()) report.lagging_proxies = proxies().lagging;
   warn_of_crash_loops(report, clock_.wall());

@@ -1,7 +1,7 @@
 // The application controller, which runs on the swarm leader. Each pass reads the desired and the observed state,
 // announces and checks the routes, manages databases, deploys, starts runs, backs up and moves data, keeps disks, keeps
-// tasks with their volumes, rebalances, scales the workers, deletes old images, and publishes the history and the
-// status.
+// tasks with their volumes, rebalances, scales the workers, deletes old images, publishes the history and the
+// status, samples the load, and sends messages.
 #pragma once
 
 #include <functional>
@@ -29,6 +29,8 @@
 #include "node/apps/runs/run_keeper.h"
 #include "node/apps/state/change_watch.h"
 #include "node/apps/state/stack_settings_cache.h"
+#include "node/apps/watch/load_keeper.h"
+#include "node/apps/watch/messenger.h"
 #include "node/database/database_keeper.h"
 #include "node/etcd/cluster_groups.h"
 #include "node/proxy/routes.h"
@@ -126,6 +128,8 @@ class Applications {
   OutputRelay output_;
   DigestResponder digests_;
   ImageExpiry images_;
+  LoadKeeper load_;
+  Messenger messenger_;
   WarnOnce warnings_;
   std::map<std::string, Error> unreadable_;   // by stage, in this pass
   std::string routes_id_;                     // of the routes that the proxies should have

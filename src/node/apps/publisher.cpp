@@ -7,6 +7,7 @@
 
 #include "node/apps/tasks/volume_lock.h"
 #include "records/catalog.h"
+#include "records/messages.h"
 #include "records/run_input.h"
 
 namespace terrace::node {
@@ -83,7 +84,7 @@ Task<Status<>> StatusPublisher::publish(AppsReport report, std::function<Usage()
   report.features = {"cancel",        "compose_rules",    "database_parts", "entrypoint",    "folder_volumes",
                      "healthy_order", "history",          "import",         "maintenance",   "request_logs",
                      "restart",       "secret_variables", "verified_urls",  "volume_copies", kDigestsFeature,
-                     kInputFeature,   kStopFeature};
+                     kInputFeature,   kStopFeature,       kWatchFeature};
   report.time = rfc3339(clock_.wall());
   const Status<> written = co_await kAppsReport.write(store_, std::move(report));
   if (!written.ok()) co_return written;

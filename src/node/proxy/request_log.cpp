@@ -34,31 +34,40 @@ std::string reason_of(const std::string& state, int64_t status, bool has_task) {
 
 }  // namespace
 
-std::optional<LogLine> request_line(const LogLine& logged, const std::string& app, const std::string& service,
-                                    const std::string& proxy) {
+std::optional<LoggedRequest> logged_request(const std::string& line) {
   // A long path is cut, and then lacks its closing quote.
   static const RE2 kLine(
       R"re(request (\S+) host\.([^\s:]+)\S* (\S+) (\S+) (-?\d+) \+?(-?\d+) (\S\S) (\S+) "(.*?)"?)re");
-  PublicRequest request;
-  std::string logged_app, server, address, state;
+  LoggedRequest logged;
+  PublicRequest& request = logged.request;
+  std::string server, address, state;
   int64_t status = 0, milliseconds = 0;
-  if (!RE2::FullMatch(logged.text, kLine, &logged_app, &request.host, &server, &address, &status, &milliseconds, &state,
-                      &request.method, &request.path) ||
-      logged_app != app)
+  if (!RE2::FullMatch(line, kLine, &logged.app, &request.host, &server, &address, &status, &milliseconds, &state,
+                      &request.method, &request.path))
     return std::nullopt;
   if (request.host.starts_with('_')) request.host[0] = '*';  // see proxy_host()
   const bool has_task = server != "<NOSRV>" && server != kHoldServer;
-  const std::string own = has_task ? server.substr(0, server.rfind('.')) : "";
-  // A request without a task may have been for any service.
-  if (has_task && !service.empty() && own != service) return std::nullopt;
+  if (has_task) std::tie(logged.service, logged.address) = std::pair(server.substr(0, server.rfind('.')), address);
   request.status = static_cast<uint64_t>(std::max<int64_t>(status, 0));
   request.milliseconds = static_cast<uint64_t>(std::max<int64_t>(milliseconds, 0));
   request.reason = reason_of(state, status, has_task);
+  return logged;
+}
+
+std::optional<LogLine> request_line(const LogLine& line, const std::string& app, const std::string& service,
+                                    const std::string& proxy) {
+  std::optional<LoggedRequest> logged = logged_request(line.text);
+  if (!logged || logged->app != app) return std::nullopt;
+  const bool has_task = !logged->service.empty();
+  // A request without a task may have been for any service.
+  if (has_task && !service.empty() && logged->service != service) return std::nullopt;
+  PublicRequest& request = logged->request;
   request.proxy = proxy;
   std::string text = fmt::format("{} {} ms {} {}{}", request.status == 0 ? "---" : std::to_string(request.status),
                                  request.milliseconds, request.method, request.host, request.path);
   if (!request.reason.empty()) text += " (" + request.reason + ")";
-  return LogLine{logged.time, has_task ? own + "@" + address : "-", std::move(text), std::move(request)};
+  return LogLine{line.time, has_task ? logged->service + "@" + logged->address : "-", std::move(text),
+                 std::move(request)};
 }
 
 }  // namespace terrace::node

@@ -7,6 +7,7 @@
 #include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
 #include "node/worker/probe_file.h"
+#include "node/worker/traffic_counter.h"
 
 namespace terrace::node {
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr Duration kVolumeSizeInterval = std::chrono::minutes(1);
 constexpr Duration kLoadInterval = std::chrono::seconds(10);
+constexpr Duration kTrafficInterval = std::chrono::seconds(15);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
 
@@ -103,6 +105,18 @@ Task<void> WorkerReporter::follow_disk() {
   if (!disk.is_away && disk.releases > 0) parts_.loop.spawn(update_sizes());
 }
 
+Task<void> WorkerReporter::watch_traffic() {
+  TrafficCounter counter(parts_.loop.clock().wall());
+  while (true) {
+    Status<> counted;
+    if (parts_.proxy->is_running())
+      counted = co_await catch_exceptions(counter.update(parts_.docker, parts_.loop.clock().wall()));
+    warnings_.check("counting the requests", counted);
+    report_.traffic = counted.ok() ? std::optional(counter.traffic()) : std::nullopt;
+    co_await parts_.loop.sleep(kTrafficInterval);
+  }
+}
+
 Task<void> WorkerReporter::watch_load() {
   while (true) {
     measure_node();
@@ -161,6 +175,7 @@ Task<Status<>> WorkerReporter::measure_tasks() {
 Task<void> WorkerReporter::run() {
   if (parts_.runs_tasks) parts_.loop.spawn(watch_volumes());
   parts_.loop.spawn(watch_load());
+  if (parts_.proxy != nullptr) parts_.loop.spawn(watch_traffic());
   while (true) {
     next_pass_ = std::make_shared<Event>(parts_.loop);
     if (parts_.runs_tasks) {

@@ -57,6 +57,7 @@ class WorkerReporter {
   Task<Status<>> list_volumes();
   Task<Status<>> list_networks();
   Task<void> follow_disk();
+  Task<void> watch_traffic();
   Task<void> watch_load();
   Task<Status<>> measure_tasks();
   void measure_node();

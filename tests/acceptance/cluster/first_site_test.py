@@ -108,6 +108,7 @@ class New(Case):
                 for each in ("-domain=https://a.com", '-domain=a".com', "-app=", "-app=a_b", "-database")
             ),
             ["-dns-zone=external"],
+            ['-alarm-email=a"${b}@example.com'],
             [f"-domain={DOMAIN}", "-dns-zone=example.org"],
         ):
             self.new(*options, expect=1)
@@ -118,10 +119,18 @@ class New(Case):
         self.assertNotEqual(self.on_terminal(*NEW, "-app=shop", steps=[("region", "\n"), ("Domain", CTRL_C)])[0], 0)
         self.assertFalse(self.directory.exists())
         steps = [("region", "mars\n"), ("AWS region", "eu-west-1\n"), ("Domain", "a b\n"), ("Domain", f" {DOMAIN}\n")]
-        steps += [("database", "perhaps\n"), ("database", "Y\n"), (r"Zone \[", "external\n")]
+        steps += [("database", "perhaps\n"), ("database", "Y\n"), ("Email", "ops\n"), ("Email", "ops@example.com\n")]
+        steps += [(r"Zone \[", "external\n")]
         self.assertEqual(self.on_terminal(*NEW, "-app=shop", steps=steps)[0], 0)
         expected = {"region": '"eu-west-1"', "dns_zone": '"external"', "applications": "{ shop = { database = true } }"}
-        self.assertEqual(self.values(), self.values() | expected)
+        self.assertEqual(self.values(), self.values() | expected | {"alarm_emails": '["ops@example.com"]'})
+
+    def test_the_alarms_address_as_a_flag(self) -> None:
+        self.new("-alarm-email=b@example.com", "-alarm-email=a@example.com")
+        self.assertEqual(self.values()["alarm_emails"], '["a@example.com", "b@example.com"]')
+        self.terrace("fmt", "-check", "cluster.tfvars")
+        self.new("-app=shop", "-alarm-email=none")
+        self.assertNotIn("alarm_emails", self.values())
 
     def test_a_script_without_these_options_gets_no_question_and_all_stacks(self) -> None:
         self.assertEqual(self.on_terminal(*NEW, steps=[])[0], 0)

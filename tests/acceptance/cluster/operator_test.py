@@ -384,7 +384,7 @@ class LockTest(Operator):
         "updates hold": [], "updates resume": [], "apps restart": ["registry"], "apps maintenance": ["registry", "on"],
         "apps backup": ["registry"], "apps restore": ["registry"], "apps volumes": ["delete", "registry_data"],
         "apps import": ["registry", "cluster.tfvars"], "apps copy": ["apps", "registry:data"], "apps cancel": ["registry"],
-        "apps stop": ["registry"], "apps start": ["registry"],
+        "apps stop": ["registry"], "apps start": ["registry"], "webhook set": [], "webhook test": [], "webhook remove": [],
     }
     KEEPING = {
         "new", "upgrade", "dashboard", "doctor", "init", "get", "validate", "plan", "status", "nodes", "ssh", "menu", "console", "elb-name", "fmt", "force-unlock", "graph", "image", "import",

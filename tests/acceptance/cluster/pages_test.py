@@ -118,7 +118,7 @@ class PagesTest(unittest.TestCase):
         page = Page(made.directory / "status.html")
         self.check(page)
         self.assertIn("up to date", page.text["text"])
-        self.assertEqual(page.text["summary"], "1 stack not created")
+        self.assertEqual(page.text["summary"].strip(), "1 stack not created")
 
     def test_a_new_cluster_has_its_whole_cost_and_no_arrow_behind_a_box(self):
         moto = world.Moto()

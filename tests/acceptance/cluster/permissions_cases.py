@@ -11,6 +11,7 @@ import shlex
 import signal
 import subprocess
 import tempfile
+import threading
 import types
 import urllib.request
 from collections.abc import Callable
@@ -20,6 +21,7 @@ import cluster
 import keys_test
 import menu_test
 import nodes
+import webhook_receiver
 import world
 from polling import until
 
@@ -54,6 +56,9 @@ class Scene:
         self.write("nodes/terraced.tar.gz", "the agent's archive")
         self.write("stacks/probe/main.tf", PROBE % "a" + 'output "answer" {\n  value = 42\n}\n')
         self.write("stacks/probe/main.tftest.hcl", 'run "plan" {\n  command = plan\n}\n')
+        self.receiver = self.cleanups.enter_context(webhook_receiver.server(0, self.folder / "messages", "127.0.0.1"))
+        threading.Thread(target=self.receiver.serve_forever, daemon=True).start()
+        self.cleanups.callback(self.receiver.shutdown)
         self.add_user("operator")
         self.add_user("reader", "-read-only")
 
@@ -145,6 +150,14 @@ def plainly(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
         check=False,
     )
     return done.returncode, done.stdout
+
+
+def with_receiver(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
+    """URL stands for a webhook that works."""
+    url = f"http://127.0.0.1:{scene.receiver.server_port}{webhook_receiver.PATH}"
+    code, said = plainly(scene, terrace, line.replace("URL", url))
+    assert webhook_receiver.PATH not in said, said
+    return code, said
 
 
 def in_browser(scene: Scene, terrace: world.Terrace, line: str) -> tuple[int, str]:
@@ -278,6 +291,13 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps deploy -dry-run apps/shop", prints="version"),
     reads("apps status shop"),
     reads("apps top shop", prints="web.1"),
+    reads("apps top -since=168h -json", prints="interval_seconds"),
+    Case("webhook set < URL-typo", codes=(1,), prints="status 404", run=with_receiver),
+    Case("webhook test", codes=(1,), prints="has no webhook"),
+    Case("webhook set < URL", prints="has accepted a test", run=with_receiver),
+    Case("webhook set < URL-typo", codes=(1,), prints="Nothing was changed", run=with_receiver),
+    Case("webhook test", prints="has accepted a test"),
+    Case("webhook remove", prints="is removed"),
     reads("apps history shop", prints="user/operator"),
     reads("events", prints="user/operator"),
     deploys("apps restart -detach shop"),

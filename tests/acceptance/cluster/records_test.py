@@ -14,7 +14,7 @@ BUCKET = f"{world.ACCOUNT}-harbor-cloudinit"
 CONFIG = f"{world.ACCOUNT}-harbor-config"
 SAMPLES = world.ROOT / "tests/fixtures/records"
 # Their readers delete them or check them by other means.
-PASSING = re.compile(r".*/(requests|answers|jobs|output|input-\w+|tags|digests)/.*|.*(?<!\.json)$")
+PASSING = re.compile(r".*/(requests|answers|jobs|output|input-\w+|tags|digests|load)/.*|.*(?<!\.json)$")
 SHOWN_AT_ONCE = 8
 
 

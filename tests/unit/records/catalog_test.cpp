@@ -8,6 +8,8 @@
 #include "base/file_system.h"
 #include "records/catalog.h"
 #include "records/etcd_recovery.h"
+#include "records/load_history.h"
+#include "records/messages.h"
 #include "records/run_input.h"
 #include "support/damages.h"
 
@@ -44,7 +46,7 @@ TEST(Catalog, StoredBytesStay) {
                     kRunRequest, kLogRequest, kLogResponse, kDatabaseBook, kDatabaseRoots, kRotationRequest, kDataBook,
                     kDataRequest, kAppHistory, kOperationLog, kNodeLog, kUpdateRequest, kOutputRequest, kOutputPage,
                     kDiskBook, kDiskRequests, kEtcdRecovery, kDigestRequest, kDigestResponse, kInputRequest,
-                    kInputAnswer);
+                    kInputAnswer, kMessageBook, kLoadDay);
   EXPECT_EQ(to_text(SwarmObject()), "{\"state\":\"etcd\"}\n");
 }
 

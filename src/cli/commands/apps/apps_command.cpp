@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
+#include "app/pending_requests.h"
 #include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/duration.h"
@@ -13,7 +14,6 @@
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/apps/request_wait.h"
-#include "cluster/pending_requests.h"
 #include "records/runs.h"
 
 namespace terrace::cli {
@@ -244,7 +244,7 @@ int AppsCommand::await_job(Apps& apps, const cluster::JobName& name, const clust
   if (detach) {
     if (json) context_.print_json({{"id", name.id}});
     apps.reporter.say("Requested. To see the progress, run \"terrace apps volumes\". " +
-                      cluster::cancel_advice(name.app, name.id));
+                      app::cancel_advice(name.app, name.id));
     return 0;
   }
   const Signals signals(context_);

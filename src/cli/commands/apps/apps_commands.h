@@ -62,6 +62,9 @@ bool has_no_subcommand(const Arguments& arguments);
 // Reads the value of -since or -until: an age such as "10m", or a time. Returns RFC 3339, or nothing for no value.
 Result<std::string> parse_moment(const Context& context, const std::string& flag, const std::string& value);
 
+// Asks for a secret, or reads it from standard input. A single line loses its line break.
+Result<std::string> read_secret_value(Context& context, const std::string& prompt);
+
 // Plans the stacks with the application's entry, asks, and then writes it to cluster.tfvars and applies them. Fails
 // with the lines for the operator if it can't ask.
 Status<> offer_listing(Context& context, cluster::Directory& directory, const cluster::MissingListing& missing,

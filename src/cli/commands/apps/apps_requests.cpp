@@ -1,11 +1,11 @@
 // terrace apps cancel, and the list of the requests that wait or run.
 #include <fmt/format.h>
 
+#include "app/pending_requests.h"
 #include "base/age.h"
 #include "cli/commands/apps/apps_commands.h"
 #include "cli/views/table.h"
 #include "cluster/apps/cancel.h"
-#include "cluster/pending_requests.h"
 
 namespace terrace::cli {
 
@@ -17,8 +17,8 @@ void print_requests(Context& context, const AppsReport& report, const std::strin
     rows.push_back({visible(each.id), visible(each.app),
                     visible(each.kind + (each.subject.empty() ? "" : ": " + each.subject)), visible(each.who),
                     age_text(each.sent / 1000, whole_seconds(context.clock.wall())),
-                    visible(cluster::state_text(report, each))});
-    if (!cluster::ending_command(each).empty())
+                    visible(app::state_text(report, each))});
+    if (!app::ending_command(each).empty())
       advice = fmt::format("To cancel a request, run \"terrace apps cancel {} REQUEST\".\n",
                            app.empty() ? "APPLICATION" : app);
   }

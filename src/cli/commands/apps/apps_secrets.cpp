@@ -20,19 +20,6 @@ namespace terrace::cli {
 
 namespace {
 
-// A single line loses its line break; several lines stay as they are.
-Result<std::string> read_value(Context& context, const std::string& prompt) {
-  const bool is_typed = context.terminal.input_is_terminal();
-  std::string value = is_typed ? context.terminal.read_secret(prompt).value_or("") : context.terminal.read_all();
-  if (!is_typed && !value.empty() && value.find('\n') == value.size() - 1) {
-    value.pop_back();
-    if (value.ends_with('\r')) value.pop_back();
-  }
-  if (value.empty()) return cluster::refuse("No value was given", "Type it, or send it to standard input.");
-  TRY(cluster::check_secret_value("The value", value));
-  return value;
-}
-
 // The error does not repeat the path, because a value may be in its place.
 Result<cluster::SecretValues> read_secret_file(Context& context, const std::string& path) {
   if (path == "-" && context.terminal.input_is_terminal())
@@ -95,7 +82,7 @@ int set_secret_command(Context& context, const Arguments& arguments) {
   const std::string &app = command.rest[0], &key = command.rest[1];
   return command.run(true, [&](Apps& apps) -> Result<int> {
     TRY(check_settable(apps, app, key));
-    const std::string value = TRY(read_value(context, fmt::format("Value of {}: ", key)));
+    const std::string value = TRY(read_secret_value(context, fmt::format("Value of {}: ", key)));
     return store_and_deploy(context, command, apps, {{key, value}});
   });
 }
@@ -206,6 +193,18 @@ constexpr Command kSecretCommands[] = {
 
 }  // namespace
 
+Result<std::string> read_secret_value(Context& context, const std::string& prompt) {
+  const bool is_typed = context.terminal.input_is_terminal();
+  std::string value = is_typed ? context.terminal.read_secret(prompt).value_or("") : context.terminal.read_all();
+  if (!is_typed && !value.empty() && value.find('\n') == value.size() - 1) {
+    value.pop_back();
+    if (value.ends_with('\r')) value.pop_back();
+  }
+  if (value.empty()) return cluster::refuse("No value was given", "Type it, or send it to standard input.");
+  TRY(cluster::check_secret_value("The value", value));
+  return value;
+}
+
 int apps_secret_command(Context& context, const Arguments& arguments) {
   return run_subcommand(context, "apps secret", "Secrets of an application, kept encrypted in SSM's Parameter Store.",
                         kSecretCommands, arguments);
@@ -223,7 +222,7 @@ int apps_login_command(Context& context, const Arguments& arguments) {
     return context.fail("Invalid host or user",
                         std::string("A host has no @ or space, and a user no colon. ") + kPasswordAdvice);
   return command.run(true, [&](Apps& apps) -> Status<> {
-    const std::string password = TRY(read_value(context, fmt::format("Password of {}: ", user)));
+    const std::string password = TRY(read_secret_value(context, fmt::format("Password of {}: ", user)));
     TRY(cluster::add_login(apps, host, user + ":" + password));
     apps.reporter.say(fmt::format("The password of {} at {} is stored.", user, host));
     return {};

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 #include <filesystem>
+#include "app/pending_requests.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "base/shell.h"
@@ -14,7 +15,6 @@
 #include "cluster/apps/input_delivery.h"
 #include "cluster/apps/logs.h"
 #include "cluster/apps/run.h"
-#include "cluster/pending_requests.h"
 #include "compose/secret_references.h"
 #include "compose/syntax.h"
 #include "docker/task_input.h"
@@ -88,7 +88,7 @@ int await_run_result(Context& context, const AppsCommand& command, Apps& apps, c
 int report_detached_run(Context& context, const AppsCommand& command, Apps& apps, const Run& run) {
   if (command.json) context.print_json({{"id", run.id}, {"name", run.app}});
   apps.reporter.say(fmt::format("Requested the run {}. To see its result, run \"terrace apps status {}\". {}", run.id,
-                                run.app, cluster::cancel_advice(run.app, run.id)));
+                                run.app, app::cancel_advice(run.app, run.id)));
   return 0;
 }
 

@@ -2,112 +2,111 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include <fmt/format.h>
 
 #include "base/age.h"
 #include "base/text.h"
-#include "cli/views/page.h"
-#include "cluster/apps/data/backups.h"
+#include "cli/views/load_text.h"
+#include "compose/https_label.h"
 
 namespace terrace::cli {
 
 namespace {
 
-using CardLines = std::vector<std::string>;
+constexpr size_t kAddressesOnCard = 2;
 
-constexpr size_t kMaxCardLines = 8;
-
-std::string card_row(const char* name, CardLines lines) {
-  if (const size_t all = lines.size(); all > kMaxCardLines) {
-    lines.resize(kMaxCardLines - 1);
-    lines.push_back(fmt::format("and {} more", all - lines.size()));
-  }
-  for (std::string& line : lines) line = html_text(line);
-  return lines.empty() ? "" : fmt::format("<dt>{}</dt><dd>{}</dd>\n", name, joined(lines, "<br>"));
+std::string card_row(const char* name, const std::string& text) {
+  return text.empty() ? "" : fmt::format("<dt>{}</dt><dd>{}</dd>\n", name, html_text(text));
 }
 
-CardLines task_lines(const AppsReport& report, const AppReport& app) {
-  CardLines lines = {fmt::format("{} of {} running", app.running(), app.desired())};
-  std::map<std::string, std::vector<std::string>> by_node;
-  if (report.usage) {
-    for (const TaskUsage& task : report.usage->tasks) {
-      if (task.app == app.name && task.state == "running") by_node[task.instance].push_back(task.task);
-    }
-  } else {
-    for (const ServiceView& service : app.services) {
-      for (const auto& [instance, container] : service.containers) by_node[instance].push_back(service.name);
-    }
-  }
-  for (const auto& [instance, tasks] : by_node) lines.push_back(instance + ": " + joined(tasks));
-  return lines;
-}
-
-CardLines memory_lines(const AppsReport& report, const AppReport& app) {
-  if (!report.usage) return {"not measured"};
-  uint64_t sum = 0;
-  int64_t measured = 0, unmeasured = 0;
-  const TaskUsage* fullest = nullptr;
-  double share = 0;  // of its limit
-  for (const TaskUsage& task : report.usage->tasks) {
+std::string tasks_line(const AppsReport& report, const AppReport& app) {
+  std::string line = fmt::format("{} of {}", app.running(), app.desired());
+  uint64_t memory = 0, millicores = 0;
+  for (const TaskUsage& task : report.usage ? report.usage->tasks : std::vector<TaskUsage>()) {
     if (task.app != app.name || task.state != "running") continue;
-    ++(task.load ? measured : unmeasured);
-    if (!task.load) continue;
-    sum += task.load->memory;
-    const double own =
-        task.memory_limit == 0 ? 0 : static_cast<double>(task.load->memory) / static_cast<double>(task.memory_limit);
-    if (own > share) std::tie(fullest, share) = std::pair(&task, own);
+    if (!task.load || !task.load->millicores) return line;
+    memory += task.load->memory;
+    millicores += *task.load->millicores;
   }
-  CardLines lines;
-  if (measured > 0) lines.push_back(cluster::size_text(sum));
-  if (fullest != nullptr) lines.push_back(fmt::format("{} is at {:.0f}% of its limit", fullest->task, 100 * share));
-  if (unmeasured > 0) lines.push_back(count_text(unmeasured, "task") + " not measured");
-  return lines;
+  return memory == 0 ? line : fmt::format("{}, {} CPU, {}", line, cpu_text(millicores), bytes_text(memory));
 }
 
-CardLines deploy_lines(const AppReport& app, int64_t now) {
-  if (!app.last_deploy) return {"not in the history"};
-  const Change& change = app.last_deploy->change;
-  CardLines lines = {fmt::format("{} ago, {}", age_text(change.time, now), app.last_deploy->outcome),
-                     "by " + change.origin.who};
-  if (!change.origin.commit.empty()) lines.push_back("commit " + change.origin.commit);
-  return lines;
+std::string requests_line(const ApplicationFacts& facts, const AppReport& app) {
+  if (!facts.past.load.ok() || !facts.past.load->contains(app.name)) return {};
+  const LoadSample& last = facts.past.load->at(app.name).back();
+  if (facts.now - last.time > 3 * kLoadSampleSeconds || !last.requests) return {};
+  if (*last.requests == 0) return "none lately";
+  return fmt::format("{} a minute, {} 5xx", rate_text(last), errors_text(last));
 }
 
-CardLines backup_lines(const AppsReport& report, const AppReport& app, int64_t now) {
-  if (!report.data) return {"unknown"};
-  if (report.data->last_backups.contains(app.name))
-    return {age_text(report.data->last_backups.at(app.name), now) + " ago"};
-  return {report.data->has_backups ? "none" : "none: backups are off"};
+std::string deploy_line(const AppReport& app, int64_t now) {
+  if (!app.last_deploy) return {};
+  return fmt::format("{} ago, {}", age_text(app.last_deploy->change.time, now), app.last_deploy->outcome);
+}
+
+// A crash loop explains the missing tasks.
+const cluster::Problem* main_problem(const cluster::Verdict& verdict, const AppReport& app) {
+  const cluster::Problem* found = nullptr;
+  for (const cluster::Problem& each : verdict.problems) {
+    if (each.app == app.name && (found == nullptr || each.code == "app_crash_loop")) found = &each;
+  }
+  return found;
 }
 
 }  // namespace
 
-std::string application_cards(const AppsReport& report, const cluster::Verdict& verdict, int64_t now) {
+std::string application_state(const ApplicationFacts& facts, const AppReport& app) {
+  const std::string reported = to_string(app.state);
+  const auto crashes = [](const ServiceView& each) { return each.warnings.contains(warning_code::kCrashLoop); };
+  if (!facts.verdict.covers_applications) return "last seen " + reported;
+  if (std::ranges::any_of(app.services, crashes)) return "crashing";
+  if (app.maintenance) return "in maintenance";
+  if (app.state != AppState::kRunning || app.desired() > 0) return reported;
+  return app.done() > 0 ? "done" : "without tasks";
+}
+
+std::vector<std::string> address_links(const AppReport& app, size_t limit) {
+  std::vector<std::string> links;
+  const std::set<std::string> hosts = app.hosts();
+  for (const std::string& host : hosts) {
+    if (links.size() == limit) {
+      links.push_back(fmt::format("and {} more", hosts.size() - limit));
+      break;
+    }
+    links.push_back(compose::is_wildcard(host)
+                        ? html_text(host)
+                        : fmt::format("<a href=\"https://{0}/\" rel=\"noreferrer\">{0}</a>", html_text(host)));
+  }
+  return links;
+}
+
+std::string last_backup_text(const ApplicationFacts& facts, const AppReport& app) {
+  const std::optional<DataReport>& data = facts.report.data;
+  if (!data) return "unknown";
+  if (data->last_backups.contains(app.name)) return age_text(data->last_backups.at(app.name), facts.now) + " ago";
+  return data->has_backups ? "none" : "none: backups are off";
+}
+
+std::string application_cards(const ApplicationFacts& facts, PageKind kind) {
   using Level = cluster::Problem::Level;
   std::multimap<int, std::string> cards;
-  for (const AppReport& app : report.applications) {
-    const auto worst = std::ranges::find(verdict.problems, app.name, &cluster::Problem::app);
-    const bool is_well = worst == verdict.problems.end();
-    const bool is_unknown = !verdict.covers_applications;
-    const char* kind = is_unknown ? "unknown" : is_well ? "healthy" : to_string(worst->level);
-    CardLines addresses;
-    for (const std::string& host : app.hosts()) addresses.push_back("https://" + host + "/");
-    std::set<std::string> images;
-    for (const ServiceView& service : app.services) images.insert(service.image.substr(service.image.rfind('/') + 1));
+  for (const AppReport& app : facts.report.applications) {
+    const auto worst = std::ranges::find(facts.verdict.problems, app.name, &cluster::Problem::app);
+    const bool is_well = worst == facts.verdict.problems.end();
+    const char* level = !facts.verdict.covers_applications ? "unknown" : is_well ? "healthy" : to_string(worst->level);
+    const std::vector<std::string> links = address_links(app, kAddressesOnCard);
     const std::string rows =
-        card_row("Problem", is_well ? CardLines() : CardLines{worst->cause}) + card_row("Address", addresses) +
-        card_row("Image", {images.begin(), images.end()}) + card_row("Tasks", task_lines(report, app)) +
-        card_row("Memory", memory_lines(report, app)) + card_row("Last deploy", deploy_lines(app, now)) +
-        card_row("Last backup", backup_lines(report, app, now));
-    const std::string reported = to_string(app.state);
-    const std::string state = is_unknown ? "last seen " + reported : app.maintenance ? "in maintenance" : reported;
-    cards.emplace(
-        is_well ? static_cast<int>(Level::kNotice) + 1 : static_cast<int>(worst->level),
-        fmt::format(
-            "<article class=\"card {}\">\n<h3>{} <span class=\"kind\">{}</span></h3>\n<dl>\n{}</dl>\n</article>\n",
-            kind, html_text(app.name), html_text(state), rows));
+        card_row("Problem", is_well ? "" : main_problem(facts.verdict, app)->cause) +
+        card_row("Tasks", tasks_line(facts.report, app)) + card_row("Requests", requests_line(facts, app)) +
+        card_row("Deploy", deploy_line(app, facts.now)) + card_row("Backup", last_backup_text(facts, app));
+    cards.emplace(is_well ? static_cast<int>(Level::kNotice) + 1 : static_cast<int>(worst->level),
+                  fmt::format("<article class=\"card {0}\" data-key=\"{1}\">\n<h3><a href=\"{2}{1}\">{1}</a> <span "
+                              "class=\"kind\">{3}</span></h3>\n"
+                              "{4}<dl>\n{5}</dl>\n</article>\n",
+                              level, html_text(app.name), kind == PageKind::kLive ? "apps/" : "#app-",
+                              html_text(application_state(facts, app)),
+                              links.empty() ? "" : "<p>" + joined(links) + "</p>\n", rows));
   }
   std::string text;
   for (const auto& [level, card] : cards) text += card;

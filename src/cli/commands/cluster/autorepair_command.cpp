@@ -5,8 +5,8 @@
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
-#include "cluster/health/health_nodes.h"
 #include "cluster/nodes/autorepair.h"
+#include "node/health/health_nodes.h"
 
 namespace terrace::cli {
 
@@ -49,7 +49,7 @@ int repair_status_command(Context& context, const Arguments& arguments) {
   if (!context.check(read)) return 1;
   const cluster::RepairView& view = *read;
   const bool etcd_works = view.etcd_works();
-  cluster::Verdict verdict{cluster::repair_problems(view.facts, etcd_works), ""};
+  cluster::Verdict verdict{node::repair_problems(view.facts, etcd_works), ""};
   std::erase_if(verdict.problems, [](const cluster::Problem& each) { return each.code == "node_replaced"; });
   if (json) {
     print_repairs_json(context, view, verdict);

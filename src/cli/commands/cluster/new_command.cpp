@@ -143,9 +143,12 @@ int new_command(Context& context, const Arguments& arguments) {
   const bool is_site = site.is_wanted();
   if (is_site && !context.check(site.complete(region))) return 1;
   if (region.empty()) region = default_region(context.environment);
-  const Result<std::map<std::string, std::string>> values =
+  Result<std::map<std::string, std::string>> alarms = site.alarm_values(is_site);
+  if (!context.check(alarms)) return 1;
+  Result<std::map<std::string, std::string>> values =
       is_site ? site.values(region) : std::map<std::string, std::string>();
   if (!context.check(values)) return 1;
+  values->merge(*alarms);
   if (cidrs.empty()) {
     std::optional<std::string> address = context.loop.run(cluster::find_public_address(context.network));
     if (address) cidrs.push_back(*address + "/32");

@@ -1,6 +1,7 @@
 #include "cli/commands/cluster/new_site.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
@@ -43,6 +44,15 @@ Result<std::string> parse_app(const std::string& text) {
   return name;
 }
 
+// The variable alarm_emails allows more. These need no escapes in cluster.tfvars.
+Result<std::string> parse_email(const std::string& text) {
+  const std::string address(trim(text));
+  if (ascii_lower(address) == kNone) return std::string();
+  if (RE2::FullMatch(address, R"([A-Za-z0-9._+'=-]+@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)+)")) return address;
+  return cluster::refuse(fmt::format("Invalid email address \"{}\"", text),
+                         "Write one such as ops@example.com, or none.");
+}
+
 Result<std::string> parse_yes_or_no(const std::string& text) {
   const std::string word = ascii_lower(text);
   if (word == "y" || word == "yes") return std::string("yes");
@@ -79,6 +89,8 @@ void NewSite::add_to(Flags& flags) {
   flags.list("app", &apps_, "NAME",
              "List this application, so that it has a repository for its builds. Can be repeated.");
   flags.boolean("database", &database_, "Give each of these applications a PostgreSQL database.");
+  flags.list("alarm-email", &alarm_emails_, "ADDRESS",
+             "Who gets the emails of CloudWatch's alarms, or none. Can be repeated.");
   flags.boolean("input", &input_, "With -input=false, ask nothing, even on a terminal.");
 }
 
@@ -117,6 +129,18 @@ Status<> NewSite::complete(std::string& region) {
   if (dns_.empty()) return {};
   if (domain_.empty()) return cluster::refuse("-dns-zone needs a domain", "Name it with -domain.");
   return {};
+}
+
+Result<std::map<std::string, std::string>> NewSite::alarm_values(bool is_site) const {
+  std::set<std::string> addresses;
+  for (const std::string& each : alarm_emails_) addresses.insert(TRY(parse_email(each)));
+  if (alarm_emails_.empty() && is_site && asks())
+    addresses.insert(
+        TRY(ask("Email address for alarms, such as a failing backup or a dead cluster", kNone, parse_email)));
+  addresses.erase("");
+  std::map<std::string, std::string> values;
+  if (!addresses.empty()) values["alarm_emails"] = fmt::format(R"(["{}"])", fmt::join(addresses, R"(", ")"));
+  return values;
 }
 
 Result<std::map<std::string, std::string>> NewSite::values(const std::string& region) {

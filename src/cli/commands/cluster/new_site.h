@@ -20,6 +20,8 @@ class NewSite {
 
   // Checks the options, and on a terminal asks for those that are missing. `region` may be empty.
   Status<> complete(std::string& region);
+  // Checks -alarm-email, or asks as complete() does. Returns the expressions for cluster.tfvars.
+  Result<std::map<std::string, std::string>> alarm_values(bool is_site) const;
   // Looks at the account. Returns the expressions for cluster.tfvars.
   Result<std::map<std::string, std::string>> values(const std::string& region);
   // Sentences about what values() has chosen.
@@ -35,6 +37,7 @@ class NewSite {
   std::string domain_;
   std::string dns_;
   std::vector<std::string> apps_;
+  std::vector<std::string> alarm_emails_;
   std::optional<bool> database_;
   bool input_ = true;
   std::vector<std::string> remarks_;

@@ -8,36 +8,29 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "cli/commands/cluster/application_cards.h"
+#include "cli/commands/cluster/application_page.h"
 #include "cli/commands/cluster/status_report.h"
+#include "cli/run/cluster/cluster_access.h"
 #include "cli/views/health_view.h"
 #include "cli/views/table.h"
+#include "cli/views/verdict_card.h"
 #include "cluster/apps/data/backups.h"
-#include "cluster/health/problem_groups.h"
 #include "node/etcd/snapshots.h"
 
 namespace terrace::cli {
 
 namespace {
 
-using Rows = std::vector<std::vector<std::string>>;
-
-// Renders an HTML table. Cells are plain text, and the first row is the heading.
-std::string table(const Rows& rows) {
-  std::string text = "<table>\n";
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    text += i == 0 ? "<thead><tr>" : i == 1 ? "<tbody><tr>" : "<tr>";
-    for (std::size_t column = 0; column < rows[i].size(); ++column) {
-      const std::string cell = html_text(rows[i][column]);
-      text += i == 0 ? "<th scope=\"col\">" + cell + "</th>"
-                     : fmt::format("<td data-label=\"{}\">{}</td>", html_text(rows[0][column]), cell);
-    }
-    text += i == 0 ? "</tr></thead>\n" : "</tr>\n";
-  }
-  return text + (rows.size() > 1 ? "</tbody></table>\n" : "</table>\n");
+// It is open while it has a problem.
+std::string section(const char* id, const char* title, const std::string& note, bool is_well, const std::string& body) {
+  return fmt::format(
+      "<details id=\"{}\" class=\"card fold\"{}>\n<summary><h2>{}</h2> <span class=\"quiet\">{}</span></summary>\n<div "
+      "class=\"wide\">{}</div></details>\n",
+      id, is_well ? "" : " open data-open", title, html_text(note), body);
 }
 
-std::string section(const char* title, const std::string& body) {
-  return fmt::format("<section class=\"card wide\">\n<h2>{}</h2>\n{}</section>\n", title, body);
+bool is_well(const cluster::Verdict& verdict, std::initializer_list<cluster::HealthArea> areas) {
+  return verdict.about(areas).state() == cluster::HealthState::kHealthy;
 }
 
 const char* kind_of(const StackStatus& stack) {
@@ -56,26 +49,6 @@ const char* kind_of(const StackStatus& stack) {
     default:
       return "error";
   }
-}
-
-std::string verdict_part(const cluster::Verdict& all) {
-  cluster::Verdict verdict{{}, all.observed};
-  std::string problems;
-  for (const auto& [each, effects] : cluster::group_problems(all.problems)) {
-    verdict.problems.push_back(each);
-    std::string more;
-    for (const cluster::Problem& effect : effects)
-      more += fmt::format("<details><summary>{}.</summary><p>{}</p><code>{}</code></details>",
-                          html_text(effect.summary), html_text(effect.cause), html_text(effect.command));
-    problems += fmt::format(
-        "<li class=\"{0}\"><span "
-        "class=\"kind\">{0}</span><div><strong>{1}.</strong><p>{2}</p><code>{3}</code>{4}</div></li>\n",
-        to_string(each.level), html_text(each.summary), html_text(each.cause), html_text(each.command), more);
-  }
-  return fmt::format("<section id=\"verdict\" class=\"card {}\">\n<h2 class=\"kind\">{}</h2>\n{}{}</section>\n",
-                     to_string(verdict.state()), html_text(verdict_headline(verdict)),
-                     verdict.observed.empty() ? "" : "<p>" + html_text(verdict.observed) + "</p>\n",
-                     problems.empty() ? "" : "<ul>\n" + problems + "</ul>\n");
 }
 
 // Renders a graph of the stacks that exist, and a table of those that are not up to date.
@@ -120,12 +93,14 @@ std::string stacks_part(const ClusterStatus& status) {
   if (!absent.empty())
     body += fmt::format("<details><summary>{} not created</summary><p>{}</p></details>\n",
                         count_text(std::ssize(absent), "stack"), html_text(joined(absent)));
-  return section("Stacks", body);
+  if (status.facts.stacks.empty()) return {};
+  return section("stacks-part", "Stacks", parts.empty() ? count_text(graph.size(), "stack") + " up to date" : "",
+                 parts.empty(), body);
 }
 
 std::string groups_part(const ClusterStatus& status, int64_t now) {
-  Rows groups = {{"Group", "In service", "Image", "Launch template", "Out of date"}};
-  Rows nodes = {{"Node", "Group", "Private address", "Public address", "Zone", "Type", "State", "Age", "Memory"}};
+  HtmlRows groups = {{"Group", "In service", "Image", "Launch template", "Out of date"}};
+  HtmlRows nodes = {{"Node", "Group", "Private address", "Public address", "Zone", "Type", "State", "Age", "Memory"}};
   std::map<std::string, std::string> memory;  // by instance
   if (status.facts.swarm && status.facts.swarm->usage) {
     for (const NodeUsage& each : status.facts.swarm->usage->nodes) {
@@ -142,21 +117,25 @@ std::string groups_part(const ClusterStatus& status, int64_t now) {
       nodes.push_back({node.id, group.role, node.private_address, node.public_address, node.zone, node.instance_type,
                        to_string(stages.at(node.id)), age_text(node.launched_s, now), memory[node.id]});
   }
-  std::string text;
-  if (groups.size() > 1) text += section("Node groups", table(groups));
-  if (nodes.size() > 1) text += section("Nodes", table(nodes));
-  return text;
+  if (groups.size() == 1) return {};
+  const auto has_nodes = [](const cluster::Problem& each) {
+    return each.level < cluster::Problem::Level::kNotice &&
+           (!each.nodes.empty() || each.area == cluster::HealthArea::kNodes);
+  };
+  return section("nodes", "Nodes", count_text(nodes.size() - 1, "node"),
+                 std::ranges::none_of(status.verdict.problems, has_nodes), html_table(groups) + html_table(nodes));
 }
 
 std::string certificates_part(const ClusterStatus& status) {
-  Rows rows = {{"Certificate", "Purpose", "State", "Valid until"}};
+  HtmlRows rows = {{"Certificate", "Purpose", "State", "Valid until"}};
   for (const cluster::CertificateReport& each : status.facts.certificates) {
     if (each.certificate)
       rows.push_back({each.file, each.purpose, to_string(each.state),
                       fmt::format("{} ({})", pki::moment_text(each.certificate->validity.not_after).substr(0, 10),
                                   count_text(each.days_left, "day"))});
   }
-  return rows.size() > 1 ? section("Certificates", table(rows)) : "";
+  const bool are_valid = std::ranges::count(status.verdict.problems, "certificate", &cluster::Problem::code) == 0;
+  return rows.size() > 1 ? section("certificates", "Certificates", "", are_valid, html_table(rows)) : "";
 }
 
 std::string ago(const std::string& moment, int64_t now) {
@@ -164,8 +143,8 @@ std::string ago(const std::string& moment, int64_t now) {
   return then ? age_text(whole_seconds(*then), now) + " ago" : "-";
 }
 
-std::string etcd_part(const ClusterReport& etcd, int64_t now) {
-  Rows rows = {{"Member", "Address", "Role", "State", "Version"}};
+std::string etcd_part(const ClusterReport& etcd, const cluster::Verdict& verdict, int64_t now) {
+  HtmlRows rows = {{"Member", "Address", "Role", "State", "Version"}};
   std::size_t healthy = 0;
   for (const MemberReport& each : etcd.members) {
     const Member& member = each.member;
@@ -181,37 +160,48 @@ std::string etcd_part(const ClusterReport& etcd, int64_t now) {
                                  html_text(ago(etcd.time, now)), healthy, etcd.members.size(),
                                  taken ? html_text(ago(rfc3339(*taken), now)) : "none yet");
   for (const std::string& alarm : etcd.alarms) text += "<p class=\"error kind\">Alarm: " + html_text(alarm) + "</p>\n";
-  return section("etcd", text + table(rows));
+  const bool works =
+      verdict.etcd_works && is_well(verdict, {cluster::HealthArea::kEtcd, cluster::HealthArea::kEtcdUpkeep});
+  return section("etcd", "etcd", works ? count_text(healthy, "healthy member") : "", works, text + html_table(rows));
 }
 
-std::string applications_part(const AppsReport& report, const cluster::Verdict& verdict, int64_t now) {
-  const std::string cards = application_cards(report, verdict, now);
-  return fmt::format(
+// A file has each application's page below the cards.
+std::string applications_part(const ApplicationFacts& facts, PageKind kind) {
+  const std::string cards = application_cards(facts, kind);
+  std::string text = fmt::format(
       "<section id=\"applications\">\n<h2>Applications <span class=\"quiet\">reported {}</span></h2>\n{}</section>\n",
-      html_text(ago(report.time, now)),
+      html_text(ago(facts.report.time, facts.now)),
       cards.empty() ? "<p>None yet.</p>\n" : "<div class=\"cards\">\n" + cards + "</div>\n");
+  if (kind == PageKind::kLive) return text;
+  for (const AppReport& app : facts.report.applications)
+    text += fmt::format(
+        "<details class=\"card fold\">\n<summary><h2>{0}</h2></summary>\n<div id=\"app-{0}\">{1}</div></details>\n",
+        html_text(app.name), application_sections(facts, app, {}));
+  return text;
 }
 
 std::string https_part(const cluster::HealthFacts& facts) {
   if (!facts.https_targets) return {};
-  Rows targets = {{"Worker", "State in the load balancer", "Reason"}};
+  HtmlRows targets = {{"Worker", "State in the load balancer", "Reason"}};
   for (const auto& [instance, health] : *facts.https_targets) targets.push_back({instance, health.state, health.why});
-  return section("HTTPS", table(targets));
+  const auto is_healthy = [](const auto& each) { return each.second.state == "healthy"; };
+  return section("https", "HTTPS", "", std::ranges::all_of(*facts.https_targets, is_healthy), html_table(targets));
 }
 
 std::string alarms_part(const cluster::HealthFacts& facts) {
   if (!facts.alarm_recipients) return {};
-  Rows rows = {{"Address", "Gets the mails"}};
+  HtmlRows rows = {{"Address", "Gets the mails"}};
   for (const std::string& address : facts.alarm_emails) {
     const bool is_confirmed = cluster::unconfirmed_addresses({address}, *facts.alarm_recipients).empty();
     rows.push_back({address, is_confirmed ? "yes" : "no: not confirmed"});
   }
-  return section("Alarms", table(rows));
+  const bool are_confirmed = cluster::unconfirmed_addresses(facts.alarm_emails, *facts.alarm_recipients).empty();
+  return section("alarms", "Alarms", "", are_confirmed, html_table(rows));
 }
 
 std::string costs_part(const ClusterStatus& status) {
   if (status.costs.stacks.empty()) return {};
-  Rows rows = {{"Stack", "Dollars a month"}};
+  HtmlRows rows = {{"Stack", "Dollars a month"}};
   for (const cluster::StackCost& each : status.costs.stacks) {
     // Node costs come from the running instances, all other costs from the configuration.
     const bool is_pending =
@@ -222,7 +212,8 @@ std::string costs_part(const ClusterStatus& status) {
     rows.push_back(
         {each.stack, fmt::format("{:.2f}{}", each.dollars, is_pending ? " after its changes are applied" : "")});
   }
-  return section("Costs", "<p>" + html_text(cluster::costs_text(status.costs)) + "</p>\n" + table(rows));
+  return section("costs", "Costs", "", true,
+                 "<p>" + html_text(cluster::costs_text(status.costs)) + "</p>\n" + html_table(rows));
 }
 
 std::string activities_part(const cluster::HealthFacts& facts) {
@@ -233,32 +224,60 @@ std::string activities_part(const cluster::HealthFacts& facts) {
       by_time.emplace(each.started_s, std::vector{age_text(each.started_s, facts.now_s) + " ago", role,
                                                   each.description, each.message.empty() ? each.status : each.message});
   }
-  Rows rows = {{"When", "Group", "Change", "Result"}};
+  HtmlRows rows = {{"When", "Group", "Change", "Result"}};
   for (auto each = by_time.begin(); each != by_time.end() && rows.size() <= kShown; ++each)
     rows.push_back(each->second);
-  return rows.size() > 1 ? section("Last changes of nodes", table(rows)) : "";
+  return rows.size() > 1 ? section("launches", "Last changes of nodes", "", true, html_table(rows)) : "";
+}
+
+std::string subtitle_of(const ClusterStatus& status) {
+  return html_text(fmt::format("{}, account {}, read {}", status.region, status.account, status.time));
+}
+
+ApplicationFacts application_facts(const ClusterStatus& status, const cluster::AppsPast& past) {
+  return {status.facts.swarm.value(), status.verdict, past, status.facts.now_s};
 }
 
 }  // namespace
 
-std::string status_page(const Context& context, const ClusterStatus& status, PageKind kind) {
-  const int64_t now = whole_seconds(context.clock.wall());
+std::string status_page(const ClusterStatus& status, const cluster::AppsPast& past, PageKind kind) {
   const cluster::HealthFacts& facts = status.facts;
-  std::string body = verdict_part(status.verdict);
+  const int64_t now = facts.now_s;
+  std::string body = verdict_card(status.verdict, "verdict", verdict_headline);
   if (status.session_lock)
     body += "<p><strong>Locked</strong> by " + html_text(cluster::describe(*status.session_lock)) + "</p>\n";
-  if (facts.swarm) body += applications_part(*facts.swarm, status.verdict, now);
-  if (facts.etcd) body += etcd_part(*facts.etcd, now);
-  if (!facts.etcd && facts.group("etcd") != nullptr) body += section("etcd", "<p>There is no report of etcd.</p>\n");
-  body += https_part(facts) + groups_part(status, now) + alarms_part(facts) + stacks_part(status) +
-          activities_part(facts) + costs_part(status) + certificates_part(status);
-  const std::string subtitle =
-      html_text(fmt::format("{}, account {}, read {}", status.region, status.account, status.time));
-  return page_text("Status of " + status.cluster, subtitle, body, kind);
+  if (facts.swarm) body += applications_part(application_facts(status, past), kind);
+  body += groups_part(status, now);
+  if (facts.etcd) body += etcd_part(*facts.etcd, status.verdict, now);
+  if (!facts.etcd && facts.group("etcd") != nullptr)
+    body += section("etcd", "etcd", "", false, "<p>There is no report of etcd.</p>\n");
+  body += https_part(facts) + alarms_part(facts) + stacks_part(status) + activities_part(facts) + costs_part(status) +
+          certificates_part(status);
+  const bool has_graphs = kind == PageKind::kFile && past.load.ok() && !past.load->empty();
+  return page_text("Status of " + status.cluster, subtitle_of(status), body, kind, has_graphs);
 }
 
-bool write_status_page(const Context& context, const std::string& path, const ClusterStatus& status) {
-  return write_page(context, path, status_page(context, status, PageKind::kFile));
+std::string application_page(const ClusterStatus& status, const cluster::AppsPast& past, const std::string& name,
+                             const cluster::AppExtras& extras) {
+  const AppReport* app = status.facts.swarm ? cluster::find_app(*status.facts.swarm, name) : nullptr;
+  std::string body = fmt::format("<nav><a href=\"../\">All of {}</a></nav>\n", html_text(status.cluster));
+  if (app != nullptr) {
+    body += application_sections(application_facts(status, past), *app, extras, "verdict");
+  } else {
+    body += status.verdict.covers_applications ? "<p>The cluster has no such application.</p>\n"
+                                               : verdict_card(status.verdict, "verdict", verdict_headline);
+  }
+  return page_text(name, subtitle_of(status), body, PageKind::kLive, true);
+}
+
+bool write_status_page(Context& context, const std::string& path, const ClusterStatus& status) {
+  cluster::AppsPast past;
+  if (status.facts.swarm) {
+    ClusterAccess access(context);
+    const Result<cluster::Apps> apps = cluster::Apps::open(access, std::nullopt, false);
+    past.update(apps);
+  }
+  return write_page(context, path, status_page(status, past, PageKind::kFile));
 }
 
 }  // namespace terrace::cli

@@ -5,9 +5,9 @@
 #include "cli/run/cluster/cluster_access.h"
 #include "cli/views/health_view.h"
 #include "cli/views/versions_view.h"
-#include "cluster/health/health_nodes.h"
-#include "cluster/health/health_updates.h"
 #include "cluster/nodes/updates.h"
+#include "node/health/health_nodes.h"
+#include "node/health/health_updates.h"
 
 namespace terrace::cli {
 
@@ -27,7 +27,7 @@ int updates_status_command(Context& context, const Arguments& arguments) {
   const Result<cluster::HealthFacts> facts = cluster::read_updates(directory);
   if (!context.check(facts)) return 1;
   const UpdateReport& report = *facts->etcd->updates;
-  const cluster::Verdict verdict{cluster::update_problems(*facts), ""};
+  const cluster::Verdict verdict{node::update_problems(*facts), ""};
   const std::string state = !report.failed.empty() ? "stopped" : report.hold ? "held" : "on";
   if (json) {
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
@@ -43,7 +43,7 @@ int updates_status_command(Context& context, const Arguments& arguments) {
   context.print(fmt::format("Updates are {}.\n", state));
   if (!report.rebooting.empty())
     context.print("These nodes have a reboot lock: " +
-                  visible(cluster::some_of({report.rebooting.begin(), report.rebooting.end()})) + "\n");
+                  visible(node::some_of({report.rebooting.begin(), report.rebooting.end()})) + "\n");
   context.print(problems_text(verdict, color) + "\n" + versions_table(facts->machines, color));
   return 0;
 }

@@ -48,7 +48,7 @@ class ClusterWait {
                     {{"role", group.role}, {"instance", node.id}, {"stage", stage}});
       }
       if (group.in_service() >= group.desired) continue;
-      for (const cluster::ScalingActivity& each : cluster::failed_launches(facts_.activities[group.role]))
+      for (const cluster::ScalingActivity& each : node::failed_launches(facts_.activities[group.role]))
         show_change(group.role + each.message, fmt::format("{}: a launch failed: {}", group.role, each.message),
                     "launch_failed", {{"role", group.role}, {"reason", each.message}});
     }

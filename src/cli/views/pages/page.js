@@ -1,12 +1,16 @@
 "use strict";
-// The page works without this script, which adds the filters, the theme switch and the dashboard's updates.
+// The page works without this script, which adds the filters and the theme switch.
 const root = document.documentElement;
 const theme = document.getElementById("theme");
 const is_dark = () =>
   root.dataset.theme ? root.dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
 theme.hidden = false;
+const is_live = "live" in root.dataset;
+if (is_live && localStorage.theme) root.dataset.theme = localStorage.theme;
 theme.addEventListener("click", () => {
   root.dataset.theme = is_dark() ? "light" : "dark";
+  if (is_live) localStorage.theme = root.dataset.theme;
+  document.dispatchEvent(new Event("changed"));
 });
 
 const filters = document.querySelector(".filters");
@@ -54,39 +58,4 @@ if (filters) {
     }
   });
   filter();
-}
-
-if ("live" in root.dataset) {
-  const subtitle = document.getElementById("subtitle");
-  const main = document.querySelector("main");
-  let seen = "";
-  const update = async () => {
-    try {
-      const answer = await fetch(location.pathname, { cache: "no-store" });
-      if (!answer.ok) throw new Error(answer.statusText);
-      const text = await answer.text();
-      if (text !== seen) {
-        const page = new DOMParser().parseFromString(text, "text/html");
-        const link = document.activeElement.getAttribute("href");
-        document.title = page.title;
-        document.querySelector("h1").textContent = page.querySelector("h1").textContent;
-        subtitle.textContent = page.getElementById("subtitle").textContent;
-        main.replaceChildren(...page.querySelector("main").childNodes);
-        if (link) main.querySelector(`[href="${CSS.escape(link)}"]`)?.focus();
-        seen = text;
-      }
-    } catch {
-      seen = "";
-      const verdict = document.getElementById("verdict");
-      if (verdict) {
-        verdict.className = "card unknown";
-        verdict.querySelector("h2").textContent = "Health unknown: this page is no longer updated";
-      }
-      if (!subtitle.textContent.startsWith("Not updated")) {
-        subtitle.textContent = "Not updated any more: terrace dashboard has ended. " + subtitle.textContent;
-      }
-    }
-    setTimeout(update, 3000);
-  };
-  update();
 }

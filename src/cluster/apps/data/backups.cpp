@@ -8,11 +8,11 @@
 
 #include "app/backups/backup_bucket.h"
 #include "app/compat/compose.h"
+#include "app/pending_requests.h"
 #include "base/age.h"
 #include "base/text.h"
 #include "cluster/apps/deploy.h"
 #include "cluster/data_requests.h"
-#include "cluster/pending_requests.h"
 #include "cluster/wait.h"
 
 namespace terrace::cluster {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "app/backups/restore_scope.h"
+#include "app/pending_requests.h"
 #include "base/age.h"
-#include "cluster/pending_requests.h"
 #include "compose/files.h"
 
 namespace terrace::cluster {

@@ -21,6 +21,7 @@ class HistoryKeeper {
   // The desired and the observed state must be loaded. `data` is null while it is unknown.
   Task<Status<>> reconcile(const DataBook* data, const DatabaseBook& databases);
   void add_to(AppsReport& report) const;
+  const AppHistory& history() const { return stored_.value(); }
 
  private:
   CachedRecord<AppHistory> stored_;

@@ -136,6 +136,7 @@ std::string to_text(const WorkerReport& report) {
   if (!report.overlay.nameless.empty()) document["nameless"] = report.overlay.nameless;
   if (!report.overlay.unchecked.empty()) document["overlay_unchecked"] = report.overlay.unchecked;
   if (!report.network_owners.empty()) document["network_owners"] = report.network_owners;
+  if (report.traffic) document["traffic"] = json_of(*report.traffic);
   if (!report.disk.empty()) document["disk"] = report.disk;
   if (report.inventory) document["inventory"] = Json::object();
   for (const auto& [name, volume] : report.inventory.value_or(VolumeInventory()))
@@ -152,6 +153,8 @@ WorkerReport parse_worker_report(const std::string& text) {
   report.overlay.unreachable = parse_names(document, "unreachable");
   report.overlay.nameless = parse_names(document, "nameless");
   report.network_owners = parse_names(document, "network_owners");
+  if (Result<ProxyTraffic> traffic = from_text<ProxyTraffic>(json_text(object_at(document, "traffic"))); traffic.ok())
+    report.traffic = std::move(*traffic);
   report.overlay.unchecked = one_line(text_at(document, "overlay_unchecked"));
   for (const Json& host : list_at(document, "unserved")) {
     if (host.is_string()) report.unserved.insert(host.get<std::string>());
@@ -232,7 +235,7 @@ std::string exit_cause(const Json& container) {
   if (checks.empty() || streak < retries) return {};
   const std::string output = failed_checks_output(checks, streak, retries);
   const std::string cause = output.empty() ? "unhealthy: its health check failed without output"
-                                           : "unhealthy: its health check printed: " + both_ends(output);
+                                           : std::string("unhealthy: ") + kCheckPrinted + both_ends(output);
   if (!has_failed_from_its_start(container, checks, streak)) return cause;
   const bool calls_own_name = output.find(kOwnAddress) != std::string::npos;
   return cause +

@@ -11,6 +11,7 @@
 #include "docker/swarm_node.h"
 #include "docker/swarm_task.h"
 #include "docker/volume.h"
+#include "node/apps/tasks/traffic.h"
 #include "records/usage.h"
 
 namespace terrace::node {
@@ -57,6 +58,7 @@ struct WorkerReport {
   bool has_probe = false;
   OverlayFaults overlay = {};
   std::set<std::string> network_owners = {};  // the applications of which its Docker has a network
+  std::optional<ProxyTraffic> traffic = {};   // nullopt while it can't count
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance
@@ -74,6 +76,9 @@ std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::
 // Returns the instances that are up, and still have a network of the application.
 std::set<std::string> instances_with_networks(const std::vector<SwarmNode>& nodes, const WorkerReports& reports,
                                               const std::string& app);
+
+// In an exit_cause(), the program's own output follows these words.
+inline constexpr const char* kCheckPrinted = "its health check printed: ";
 
 // Returns why an inspected container has exited, or an empty string if Docker knows only its exit code.
 std::string exit_cause(const nlohmann::json& container);

@@ -1,4 +1,4 @@
-#include "cluster/health/health_restore.h"
+#include "node/health/health_restore.h"
 
 #include <algorithm>
 #include <ranges>
@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "cluster/health/health_nodes.h"
 #include "node/etcd/snapshots.h"
+#include "node/health/health_nodes.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 namespace {
 
@@ -21,7 +21,7 @@ struct RestoreAdvice {
   std::string command = kRestoreCommand;
 };
 
-RestoreAdvice advice_for(const HealthFacts& facts, const RestoreWait& wait) {
+RestoreAdvice advice_for(const ClusterFacts& facts, const RestoreWait& wait) {
   const std::string names = some_of({wait.names.begin(), wait.names.end()});
   switch (wait.hold) {
     case RestoreHold::kNotTerminated:
@@ -53,12 +53,12 @@ RestoreAdvice advice_for(const HealthFacts& facts, const RestoreWait& wait) {
 
 }  // namespace
 
-const RestoreWait* restore_wait(const HealthFacts& facts) {
+const RestoreWait* restore_wait(const ClusterFacts& facts) {
   const bool is_current = facts.recovery && facts.marker && facts.recovery->wait.generation == facts.marker->generation;
   return is_current ? &facts.recovery->wait : nullptr;
 }
 
-Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const std::string& loss, bool are_all_gone) {
+Problem lost_etcd_problem(const ClusterFacts& facts, std::string summary, const std::string& loss, bool are_all_gone) {
   const auto problem = [&](const char* code, const RestoreAdvice& advice) {
     return Problem{Problem::Level::kCritical, HealthArea::kEtcd, code, summary,
                    loss + " " + advice.cause, advice.command};
@@ -86,14 +86,14 @@ Problem lost_etcd_problem(const HealthFacts& facts, std::string summary, const s
                              "not have booted."});
 }
 
-std::string restore_outlook(const HealthFacts& facts) {
+std::string restore_outlook(const ClusterFacts& facts) {
   const RestoreWait* wait = restore_wait(facts);
   if (wait == nullptr || wait->hold != RestoreHold::kNotTerminated) return {};
   return fmt::format(" etcd restores itself only once EC2 shows as terminated: {}.",
                      some_of({wait->names.begin(), wait->names.end()}));
 }
 
-std::vector<Problem> restore_notices(const HealthFacts& facts) {
+std::vector<Problem> restore_notices(const ClusterFacts& facts) {
   if (!facts.recovery) return {};
   for (const AutomaticRestore& each : facts.recovery->restores | std::views::reverse) {
     if (!each.has_happened(facts.marker) || facts.now_s - each.time >= kRestoreShown_s) continue;
@@ -105,7 +105,7 @@ std::vector<Problem> restore_notices(const HealthFacts& facts) {
 }
 
 std::string restore_text(const AutomaticRestore& restore) {
-  const std::optional<Duration> taken = node::snapshot_time(restore.snapshot);
+  const std::optional<Duration> taken = snapshot_time(restore.snapshot);
   std::string text = fmt::format(
       "Every instance with etcd's data was terminated. etcd's keys have gone back to the snapshot of {}. The "
       "applications' tasks restart once.",
@@ -115,4 +115,4 @@ std::string restore_text(const AutomaticRestore& restore) {
                      some_of({restore.passed_over.begin(), restore.passed_over.end()}));
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

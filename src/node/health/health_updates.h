@@ -5,14 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health/health.h"
+#include "node/health/verdict.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 // Needs recent reports of etcd's leader.
-std::vector<Problem> update_problems(const HealthFacts& facts);
+std::vector<Problem> update_problems(const ClusterFacts& facts);
 
 // Returns "flatcar 4757.2.4", or "unknown".
 std::string system_text(const NodeVersions& versions);
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

@@ -7,7 +7,7 @@
 
 #include "records/apps_report.h"
 
-namespace terrace::cluster {
+namespace terrace::inline app {
 
 // Returns null if the request neither waits nor runs.
 const PendingRequest* find_request(const AppsReport& report, const std::string& app, const std::string& id);
@@ -40,4 +40,4 @@ class WaitNotes {
   std::set<std::string> told_;
 };
 
-}  // namespace terrace::cluster
+}  // namespace terrace::inline app

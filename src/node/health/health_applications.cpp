@@ -1,4 +1,4 @@
-#include "cluster/health/health_applications.h"
+#include "node/health/health_applications.h"
 
 #include <algorithm>
 #include <map>
@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "app/pending_requests.h"
 #include "base/age.h"
 #include "base/text.h"
-#include "cluster/pending_requests.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 namespace {
 
@@ -198,11 +198,6 @@ void add_blocking_requests(const AppsReport& report, int64_t now_s, std::vector<
   }
 }
 
-bool has_root_ca(const HealthFacts& facts) {
-  const auto root = std::ranges::find(facts.certificates, kRootCa, &CertificateReport::name);
-  return root != facts.certificates.end() && root->certificate;
-}
-
 Problem risk_problem(const DataProblem& risk) {
   Problem problem{Level::kNotice, HealthArea::kApplications,
                   risk.code,      fmt::format("The backups of {} are at risk", risk.app),
@@ -221,7 +216,7 @@ Problem risk_problem(const DataProblem& risk) {
   return problem;
 }
 
-void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::vector<Problem>& problems) {
+void add_backup_problems(const DataReport& data, std::vector<Problem>& problems) {
   for (const DataProblem& each : data.risks) problems.push_back(risk_problem(each));
   for (const DataProblem& each : data.problems) {
     const std::string of = each.app.empty() ? "" : " of " + each.app;
@@ -263,17 +258,11 @@ void add_backup_problems(const HealthFacts& facts, const DataReport& data, std::
              : "Only a backup protects a volume from mistakes. Backups cover named volumes, and folders below "
                "/opt/data.",
          data.has_backups && !app.empty() ? "terrace apps backup " + app : "terrace apps volumes"});
-  if (!data.unsealed.empty())
-    problems.push_back(
-        {Level::kNotice, HealthArea::kApplications, "backup_unsealed",
-         "The backups can be read only with a key in the cluster's region",
-         "Once the cluster has a root CA, each application's next backup stores its password for certs/.",
-         has_root_ca(facts) ? "terrace apps backup " + *data.unsealed.begin() : "terrace certs create"});
 }
 
 }  // namespace
 
-std::vector<Problem> application_problems(const HealthFacts& facts, const AppsReport& report) {
+std::vector<Problem> application_problems(const ClusterFacts& facts, const AppsReport& report) {
   std::vector<Problem> problems;
   for (const AppReport& app : report.applications) AppJudge(app, facts.now_s, problems).run();
   std::set<std::string> judged;  // the nodes that have problems of their own if they are down
@@ -281,7 +270,10 @@ std::vector<Problem> application_problems(const HealthFacts& facts, const AppsRe
     for (const Node& node : group.nodes) judged.insert(node.id);
   }
   add_blocking_requests(report, facts.now_s, problems);
-  if (report.data) add_backup_problems(facts, *report.data, problems);
+  if (report.data) add_backup_problems(*report.data, problems);
+  if (!report.webhook_error.empty())
+    problems.push_back({Level::kWarning, HealthArea::kUpkeep, kWebhookFailing, "Messages do not reach the webhook",
+                        report.webhook_error, "terrace webhook test"});
   std::vector<std::string> news, failures;
   for (const SwarmProblem& each : report.problems) {
     const bool is_down = each.kind == SwarmProblem::kNodeDown;
@@ -293,4 +285,4 @@ std::vector<Problem> application_problems(const HealthFacts& facts, const AppsRe
   return problems;
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

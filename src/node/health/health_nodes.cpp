@@ -1,4 +1,4 @@
-#include "cluster/health/health_nodes.h"
+#include "node/health/health_nodes.h"
 
 #include <algorithm>
 #include <set>
@@ -10,7 +10,7 @@
 #include "node/repair/repair.h"
 #include "records/bad_versions.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 namespace {
 
@@ -90,7 +90,7 @@ std::string minutes_text(Duration duration) {
 }
 
 HoldText hold_text(RepairHold hold) {
-  const node::RepairPolicy policy;
+  const RepairPolicy policy;
   constexpr const char* kReplace = "terrace autorepair replace {}";
   switch (hold) {
     case RepairHold::kPaused:
@@ -167,14 +167,14 @@ HoldText hold_text(RepairHold hold) {
           "terrace version"};
 }
 
-std::string leader_of(const HealthFacts& facts) {
+std::string leader_of(const ClusterFacts& facts) {
   for (const MemberReport& each : facts.etcd->members) {
     if (each.member.id == facts.etcd->leader) return each.member.name;
   }
   return {};
 }
 
-void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
+void add_held_nodes(const ClusterFacts& facts, std::vector<Problem>& problems) {
   const RepairRecord& record = *facts.repairs;
   // The findings of an earlier leader are out of date.
   std::map<std::string_view, RepairHold> holds;
@@ -184,7 +184,7 @@ void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
   std::set<std::string_view> replaced;
   for (const NodeReplacement& each : record.replacements) replaced.insert(each.instance);
   const std::map<std::string, NodeStage> stages = node_stages(facts);
-  const int64_t boot_timeout_s = whole_seconds(node::RepairPolicy().boot_timeout);
+  const int64_t boot_timeout_s = whole_seconds(RepairPolicy().boot_timeout);
   for (const Group& group : facts.groups) {
     std::map<RepairHold, std::vector<std::string>> held;
     std::vector<std::string> unreported;
@@ -218,7 +218,7 @@ void add_held_nodes(const HealthFacts& facts, std::vector<Problem>& problems) {
   }
 }
 
-void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) {
+void add_replacements(const ClusterFacts& facts, std::vector<Problem>& problems) {
   std::vector<const NodeReplacement*> recent;
   const auto cause = [&](const NodeReplacement& each) {
     return fmt::format("{} was marked unhealthy {} ago. {}", each.instance, age_text(each.time_s, facts.now_s),
@@ -250,7 +250,7 @@ void add_replacements(const HealthFacts& facts, std::vector<Problem>& problems) 
   problems.push_back(std::move(problem));
 }
 
-void add_pauses(const HealthFacts& facts, std::vector<Problem>& problems) {
+void add_pauses(const ClusterFacts& facts, std::vector<Problem>& problems) {
   const std::map<std::string, RepairPause>& pauses = facts.repairs->pauses;
   const bool is_for_all = pauses.contains(kAllNodes);
   std::vector<std::string> ids;
@@ -282,7 +282,7 @@ std::string some_of(const std::vector<std::string>& names) {
                      names.size() - kNodesNamed);
 }
 
-std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_works) {
+std::vector<Problem> condition_problems(const ClusterFacts& facts, bool etcd_works) {
   std::map<std::string_view, const NodeCondition*> conditions;
   for (const Machine& machine : facts.machines) {
     if (etcd_works) conditions[machine.id] = &machine.condition;
@@ -330,7 +330,7 @@ std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_work
   return problems;
 }
 
-std::vector<Problem> repair_problems(const HealthFacts& facts, bool etcd_works) {
+std::vector<Problem> repair_problems(const ClusterFacts& facts, bool etcd_works) {
   std::vector<Problem> problems;
   if (!facts.repairs) return problems;
   if (etcd_works) add_held_nodes(facts, problems);
@@ -339,4 +339,4 @@ std::vector<Problem> repair_problems(const HealthFacts& facts, bool etcd_works) 
   return problems;
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/health/health.h"
+#include "node/health/verdict.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 // Returns "The worker node i-1 is" or "3 worker nodes are", with `verb` and `plural` instead of "is" and "are".
 std::string nodes_subject(const std::string& role, const std::vector<std::string>& ids, const char* verb,
@@ -17,7 +17,7 @@ std::string nodes_subject(const std::string& role, const std::vector<std::string
 std::string some_of(const std::vector<std::string>& names);
 
 // `etcd_works` means that etcd's reports are recent.
-std::vector<Problem> condition_problems(const HealthFacts& facts, bool etcd_works);
-std::vector<Problem> repair_problems(const HealthFacts& facts, bool etcd_works);
+std::vector<Problem> condition_problems(const ClusterFacts& facts, bool etcd_works);
+std::vector<Problem> repair_problems(const ClusterFacts& facts, bool etcd_works);
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

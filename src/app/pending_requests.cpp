@@ -1,4 +1,4 @@
-#include "cluster/pending_requests.h"
+#include "app/pending_requests.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 
-namespace terrace::cluster {
+namespace terrace::inline app {
 
 namespace {
 
@@ -89,4 +89,4 @@ std::vector<std::string> WaitNotes::news(const AppsReport& report, const Pending
   return lines;
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::inline app

@@ -1,4 +1,4 @@
-#include "cluster/health/health_updates.h"
+#include "node/health/health_updates.h"
 
 #include <algorithm>
 #include <map>
@@ -6,23 +6,23 @@
 #include <fmt/format.h>
 
 #include "base/age.h"
-#include "cluster/health/health_nodes.h"
+#include "node/health/health_nodes.h"
 #include "records/bad_versions.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 namespace {
 
-std::string fault_of_update(const HealthFacts& facts, const Machine& machine) {
+std::string fault_of_update(const ClusterFacts& facts, const Machine& machine) {
   return facts.wants_containers ? known_fault(machine.versions.os, machine.versions.update) : "";
 }
 
 // A node refuses only the releases that its own agent knows to be bad.
-bool would_boot_bad_update(const HealthFacts& facts, const Machine& machine) {
+bool would_boot_bad_update(const ClusterFacts& facts, const Machine& machine) {
   return !fault_of_update(facts, machine).empty() && !machine.condition.has(problem_code::kUpdateRefused);
 }
 
-void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector<Problem>& problems) {
+void add_holds(const ClusterFacts& facts, const UpdateReport& report, std::vector<Problem>& problems) {
   for (const FailedUpdate& each : report.failed) {
     const bool exists = std::ranges::any_of(facts.groups, [&](const Group& group) {
       return std::ranges::count(group.nodes, each.instance, &Node::id) > 0;
@@ -50,7 +50,7 @@ void add_holds(const HealthFacts& facts, const UpdateReport& report, std::vector
 }
 
 // Nodes of one role with the same fault share a problem.
-void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
+void add_versions(const ClusterFacts& facts, std::vector<Problem>& problems) {
   std::map<std::pair<std::string, std::string>, Problem> found;  // by role and the end of the summary
   const bool is_held = facts.etcd && facts.etcd->updates && facts.etcd->updates->hold;
   for (const Machine& machine : facts.machines) {
@@ -93,7 +93,7 @@ void add_versions(const HealthFacts& facts, std::vector<Problem>& problems) {
 
 }  // namespace
 
-std::vector<Problem> update_problems(const HealthFacts& facts) {
+std::vector<Problem> update_problems(const ClusterFacts& facts) {
   std::vector<Problem> problems;
   if (facts.etcd && facts.etcd->updates) add_holds(facts, *facts.etcd->updates, problems);
   add_versions(facts, problems);
@@ -104,4 +104,4 @@ std::string system_text(const NodeVersions& versions) {
   return versions.release.empty() ? "unknown" : versions.os + " " + versions.release;
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

@@ -1,4 +1,4 @@
-#include "cluster/health/health_disks.h"
+#include "node/health/health_disks.h"
 
 #include <algorithm>
 
@@ -6,10 +6,8 @@
 
 #include "base/age.h"
 #include "base/text.h"
-#include "cluster/edits/prices.h"
-#include "cluster/health/health_nodes.h"
 
-namespace terrace::cluster {
+namespace terrace::node {
 
 namespace {
 
@@ -20,7 +18,7 @@ class DiskJudge {
  public:
   using Level = Problem::Level;
 
-  explicit DiskJudge(const HealthFacts& facts) : facts_(facts), book_(facts.disks.value()) {}
+  explicit DiskJudge(const ClusterFacts& facts) : facts_(facts), book_(facts.disks.value()) {}
 
   std::vector<Problem> run() {
     for (const KeptDisk& disk : book_.disks) judge(disk);
@@ -28,7 +26,6 @@ class DiskJudge {
       problems_.push_back({Level::kWarning, HealthArea::kApplications, "disk_not_kept",
                            fmt::format("The volumes on {} would be lost with that node", instance), why,
                            "terrace apps volumes", std::vector{instance}});
-    if (facts_.has(Unreadable::Part::kEbs)) add_strays();
     return std::move(problems_);
   }
 
@@ -52,7 +49,7 @@ class DiskJudge {
         return add(disk, Level::kCritical, "disk_lost", "is lost", disk.why.empty() ? snapshot_sentence(disk) : "",
                    "terrace apps volumes recover " + disk.place.name);
       case DiskState::kSuperseded:
-        return judge_superseded(disk);
+        return;
       case DiskState::kRetiring:
       case DiskState::kDeleted:
         if (disk.needs_operator) add(disk, Level::kWarning, "disk_problem", "is no longer needed, but stays", "");
@@ -87,86 +84,47 @@ class DiskJudge {
     return facts_.now_s - last_s > 2 * interval_s + kSnapshotSlack_s;
   }
 
-  void judge_superseded(KeptDisk disk) {
-    if (facts_.has(Unreadable::Part::kEbs) &&
-        std::ranges::count(facts_.ebs_volumes, disk.volume, &TaggedVolume::id) == 0)
-      return;
-    disk.command = deletion_command(facts_.region, facts_.profile, disk.volume);
-    add(disk, Level::kNotice, "disk_superseded", "is no longer used",
-        fmt::format("It may have writes that its volumes now lack. It costs {} a month until you delete it.",
-                    disk_price_text(disk.gib)));
-  }
-
   std::string snapshot_sentence(const KeptDisk& disk) const {
     if (disk.snapshot.id.empty()) return "It has no complete snapshot.";
     return fmt::format("Its last complete snapshot is {} old.", age_text(disk.snapshot.time, facts_.now_s));
   }
 
-  // The leader's own words come first.
   void add(const KeptDisk& disk, Level level, const char* code, const std::string& predicate, const std::string& cause,
-           const std::string& command = "terrace apps volumes") {
-    Problem problem{
-        level,
-        HealthArea::kApplications,
-        code,
-        fmt::format("The disk {}of {} {}", disk.volume.empty() ? "" : disk.volume + " ", disk.place.name, predicate),
-        disk.why + (disk.why.empty() || cause.empty() ? "" : " ") + cause,
-        disk.command.empty() ? command : disk.command,
-        {disk.place.name}};
-    if (disk.state == DiskState::kMoving) problem.nodes.push_back(disk.move.successor);
-    problems_.push_back(std::move(problem));
+           const std::string& command = "") {
+    problems_.push_back(disk_problem(disk, level, code, predicate, cause));
+    if (!command.empty() && disk.command.empty()) problems_.back().command = command;
   }
 
-  void add_strays() {
-    const auto is_being_copied = [](const KeptDisk& each) { return each.move.step == DiskStep::kCreate; };
-    for (const TaggedVolume& each : facts_.ebs_volumes) {
-      if (!each.instance.empty() || disk_with_volume(book_, each.id) != nullptr) continue;
-      // The book learns the ID of a copy after EC2 has created it.
-      if (!each.snapshot.empty() && std::ranges::any_of(book_.disks, is_being_copied)) continue;
-      problems_.push_back({Level::kNotice, HealthArea::kUpkeep, "disk_stray",
-                           fmt::format("The disk {} has the cluster's tags, but no node uses it", each.id),
-                           fmt::format("terrace has no record of it, and leaves it alone. It has {} GiB, may hold "
-                                       "volumes, and costs {} a month until you delete it.",
-                                       each.gib, disk_price_text(each.gib)),
-                           deletion_command(facts_.region, facts_.profile, each.id)});
-    }
-    std::vector<std::string> ids;
-    std::map<std::string, uint64_t> sizes;  // the snapshots of one volume share their blocks
-    for (const TaggedSnapshot& each : facts_.ebs_snapshots) {
-      const auto needs_it = [&](const KeptDisk& disk) { return disk.snapshot.id == each.id; };
-      if (!each.is_leaders || disk_with_volume(book_, each.volume) != nullptr ||
-          std::ranges::any_of(book_.disks, needs_it))
-        continue;
-      ids.push_back(each.id);
-      sizes[each.volume] = each.gib;
-    }
-    if (ids.empty()) return;
-    uint64_t gib = 0;
-    for (const auto& each : sizes) gib += each.second;
-    problems_.push_back({Level::kNotice, HealthArea::kUpkeep, "snapshot_stray",
-                         fmt::format("No disk of the cluster needs {}", count_text(ids.size(), "snapshot")),
-                         fmt::format("terrace has no record of {}. Until you delete them, they cost {} a month if "
-                                     "their disks were full.",
-                                     some_of(ids), snapshot_price_text(gib)),
-                         deletion_command(facts_.region, facts_.profile, ids.front())});
-  }
-
-  const HealthFacts& facts_;
+  const ClusterFacts& facts_;
   const DiskBook& book_;
   std::vector<Problem> problems_;
 };
 
 }  // namespace
 
-std::vector<Problem> disk_problems(const HealthFacts& facts) {
+Problem disk_problem(const KeptDisk& disk, Problem::Level level, const char* code, const std::string& predicate,
+                     const std::string& cause) {
+  Problem problem{
+      level,
+      HealthArea::kApplications,
+      code,
+      fmt::format("The disk {}of {} {}", disk.volume.empty() ? "" : disk.volume + " ", disk.place.name, predicate),
+      disk.why + (disk.why.empty() || cause.empty() ? "" : " ") + cause,
+      disk.command.empty() ? "terrace apps volumes" : disk.command,
+      {disk.place.name}};
+  if (disk.state == DiskState::kMoving) problem.nodes.push_back(disk.move.successor);
+  return problem;
+}
+
+std::vector<Problem> disk_problems(const ClusterFacts& facts) {
   return facts.disks ? DiskJudge(facts).run() : std::vector<Problem>();
 }
 
-bool is_part_of_handover(const HealthFacts& facts, const Problem& problem) {
+bool is_part_of_handover(const ClusterFacts& facts, const Problem& problem) {
   const bool is_expected =
       problem.code == "node_not_in_swarm" || problem.code == "node_docker_start" || problem.code == "node_disk_missing";
   return is_expected && facts.disks &&
          std::ranges::all_of(problem.nodes, [&](const std::string& id) { return facts.disks->is_in_handover(id); });
 }
 
-}  // namespace terrace::cluster
+}  // namespace terrace::node

@@ -1,0 +1,17 @@
+// Finds the deploys, restores and handovers of disks that have ended since the last messages.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "records/catalog.h"
+#include "records/messages.h"
+
+namespace terrace::node {
+
+// These move the book's marks on, and return the messages.
+std::vector<std::string> new_outcomes(MessageBook& book, const std::string& cluster, const AppHistory& history);
+std::vector<std::string> new_handovers(MessageBook& book, const std::string& cluster, const DiskBook& disks,
+                                       const std::vector<VolumeReport>& volumes);
+
+}  // namespace terrace::node
