@@ -64,7 +64,7 @@ class Dashboard(unittest.TestCase):
         report = {"time": ago(0), "applications": list(apps.values()), "domain": "example.com"}
         report |= {"problems": [f"The node {lost} is down."], "usage": {"tasks": tasks}, "features": ["cancel", "watch"]}
         report["requests"] = [{"app": "api", "id": "1a2b3c4d", "type": "run", "kind": "run", "subject": "web"}]
-        volume = {"name": "api_uploads", "app": "api", "instance": worker, "bytes": 30 * MIB, "backed_up": 1}
+        volume = {"name": "api_uploads", "app": "api", "instance": worker, "bytes": 30 * MIB, "backed_up": ago(5 * HOUR)}
         report["data"] = {"backups": True, "volumes": [volume], "last_backups": {"api": int(time.time()) - 5 * HOUR}}
         self.put("apps/status", report)
 
