@@ -1,5 +1,5 @@
-"""webhook_receiver.py PORT FILE: takes messages as Slack's incoming webhooks do, and adds each to FILE as a line of JSON.
-It knows only PATH. While FILE.silent exists, it takes none and answers none."""
+"""webhook_receiver.py PORT FILE: takes messages as Slack's incoming webhooks do, and adds each to FILE as a line of
+JSON. It knows only PATH. While FILE.silent exists, it takes none and answers none."""
 
 import http.server
 import json

@@ -56,7 +56,9 @@ class Messages(BackupCase):
 
     def on_worker(self, app: str, *words: str) -> None:
         (worker,) = self.swarm.nodes("worker")
-        self.swarm.docker(worker, "run", "--rm", "--network=none", "--user=0", f"--volume={app}_data:/data", "writers:1", *words)
+        self.swarm.docker(
+            worker, "run", "--rm", "--network=none", "--user=0", f"--volume={app}_data:/data", "writers:1", *words
+        )
 
     def test_trouble_arrives_once_and_once_more_when_it_ends(self) -> None:
         self.begin_with_webhook("-workers=1")
@@ -64,11 +66,17 @@ class Messages(BackupCase):
         self.deploy_site("blog", "date >/data/post; exec sleep 9999")
         self.expect("deploy v1 of shop has succeeded", "deploy v1 of blog has succeeded")
         self.terrace("apps", "backup", "blog")
-        (key,) = (each for each in self.aws("s3", "ls", "--recursive", f"s3://{BUCKET}/restic/blog/").split() if "/keys/" in each)
+        (key,) = (
+            each
+            for each in self.aws("s3", "ls", "--recursive", f"s3://{BUCKET}/restic/blog/").split()
+            if "/keys/" in each
+        )
         self.aws("s3", "mv", f"s3://{BUCKET}/{key}", f"{self.folder}/key")
         self.terrace("apps", "backup", "blog", expect=1)
         self.on_worker("shop", "touch", "/data/crash")
-        self.expect(r"shop keeps crashing.*exit \(3\).*terrace apps status shop", "backups of blog are failing.*password")
+        self.expect(
+            r"shop keeps crashing.*exit \(3\).*terrace apps status shop", "backups of blog are failing.*password"
+        )
 
         self.swarm.run("kill", "etcd-1")  # a new leader
         self.swarm.until_joined(1)
@@ -77,11 +85,10 @@ class Messages(BackupCase):
         self.terrace("apps", "backup", "blog")
         self.expect("Ended.*shop keeps crashing", "Ended.*backups of blog")
 
-        group = f"--auto-scaling-group-name={self.swarm.nodes('worker')['worker-1']['group']}"
-        self.aws("autoscaling", "suspend-processes", group, "--scaling-processes=Launch")  # as long as AWS takes
+        self.swarm.control("/fail-launches?NoCapacity")  # the lab's new nodes would come sooner than AWS's
         self.swarm.run("replace", "worker-1")
         self.expect("Critical.*worker.*It affects blog, shop")
-        self.aws("autoscaling", "resume-processes", group)
+        self.swarm.control("/fail-launches?")
         self.expect("handover of a disk has succeeded. It affects blog, shop", "Ended.*worker")
 
         samples = self.as_json("apps", "top", "-since=1h", "blog")["applications"]["blog"]
@@ -94,7 +101,9 @@ class Messages(BackupCase):
         self.file.with_suffix(".silent").touch()
         self.deploy_site("shop", "date >/data/post; exec sleep 9999")
         self.deploy_site("shop", "exit 4", expect=1)
-        self.assertIn("does not answer", until("status warns", lambda: self.problems().get("webhook_failing"), 120)["cause"])
+        self.assertIn(
+            "does not answer", until("status warns", lambda: self.problems().get("webhook_failing"), 120)["cause"]
+        )
         self.file.with_suffix(".silent").unlink()
         self.expect("deploy v1 of shop has succeeded", r"deploy v2 of shop was rolled back.*exit \(4\)")
         until("the warning ends", lambda: "webhook_failing" not in self.problems())
@@ -105,7 +114,7 @@ class Messages(BackupCase):
         self.terrace("roll", "-all", "-auto-approve", "worker")
         self.terrace("apps", "backup", "shop")
         self.terrace("apps", "restore", "-auto-approve", "-allow-data-loss", "shop")
-        self.expect("handover of a disk has succeeded", "restore v\\d+ of shop has succeeded")
+        self.expect("(handover of a disk|move v3 of shop) has succeeded", "restore v. of shop has succeeded")
 
 
 if __name__ == "__main__":

@@ -42,7 +42,7 @@ std::vector<LoadGraph> graphs_of(const std::vector<LoadSample>& samples, int64_t
   const bool has_volumes = std::ranges::any_of(samples, [](const LoadSample& each) { return each.volumes > 0U; });
   return {{"Requests a minute", "count", "3", rate_text(last), is_public},
           {"Share of 5xx", "percent", "4", errors_text(last), is_public},
-          {"Response time, median and 95%", "milliseconds", "5 6",
+          {"Median and P95 time", "milliseconds", "5 6",
            response_time_text(last.median_ms) + ", " + response_time_text(last.p95_ms), is_public},
           {"CPU", "millicores", "1", cpu_text(last.millicores)},
           {"Memory", "bytes", "2", bytes_text(last.memory)},

@@ -36,7 +36,7 @@ def application(name: str, why: str = "") -> dict[str, Any]:
     web = {"name": "web", "image": f"{world.ACCOUNT}.dkr.ecr.us-west-2.amazonaws.com/harbor/{name}:2026.52", "tasks": 2}
     web |= {"running": 0 if why else 2, "state": "starting" if why else "running", "why": why}
     web["hosts"] = [f"{name}.example.com"]
-    report = {"name": name, "state": "degraded" if why else "running", "version": "0123abcd", "who": "ada@laptop"}
+    report = {"name": name, "state": "degraded" if why else "running", "version": "0123abcd", "from": "ada@laptop"}
     return report | {"since": ago(2 * HOUR), "services": [web], "last_deploy": deploy_of(name)}
 
 
@@ -62,9 +62,20 @@ class Dashboard(unittest.TestCase):
         apps[failing]["services"][0] |= {"warnings": {"stopped": "web is stopped."}, "failed_task": "web.1.abc"}
         apps["api"]["services"].append({"name": "report", "image": "a", "state": "idle", "schedule": "0 3 * * *"})
         report = {"time": ago(0), "applications": list(apps.values()), "domain": "example.com"}
-        report |= {"problems": [f"The node {lost} is down."], "usage": {"tasks": tasks}, "features": ["cancel", "watch"]}
-        report["requests"] = [{"app": "api", "id": "1a2b3c4d", "type": "run", "kind": "run", "subject": "web"}]
-        volume = {"name": "api_uploads", "app": "api", "instance": worker, "bytes": 30 * MIB, "backed_up": ago(5 * HOUR)}
+        report |= {
+            "problems": [f"The node {lost} is down."],
+            "usage": {"tasks": tasks},
+            "features": ["cancel", "watch"],
+        }
+        run = {"app": "api", "id": "1a2b3c4d", "type": "run", "kind": "run", "subject": "web"}
+        report["requests"] = [run | {"from": "ada@laptop", "since": ago(30)}]
+        volume = {
+            "name": "api_uploads",
+            "app": "api",
+            "instance": worker,
+            "bytes": 30 * MIB,
+            "backed_up": ago(5 * HOUR),
+        }
         report["data"] = {"backups": True, "volumes": [volume], "last_backups": {"api": int(time.time()) - 5 * HOUR}}
         self.put("apps/status", report)
 
@@ -83,7 +94,7 @@ class Dashboard(unittest.TestCase):
 
     def answer_log_requests(self) -> None:
         for each in self.s3.list_objects_v2(Bucket=BUCKET, Prefix="etcd/apps/requests/").get("Contents", []):
-            line = {"time": ago(0), "task": "web.1", "text": LOG_LINE}
+            line = ago(0), "web.1", LOG_LINE
             self.put(f"apps/answers/{pathlib.Path(each['Key']).stem}", {"lines": [line]})
 
     def picture(self, name: str) -> None:
@@ -149,7 +160,15 @@ class Dashboard(unittest.TestCase):
         until("its graphs are drawn", lambda: self.value("document.querySelectorAll('.graph:has(canvas)').length") == 6)
         self.assertEqual(self.value("document.querySelector('.addresses a').href"), "https://api.example.com/")
         page = self.value("document.querySelector('main').innerText")
-        for text in "api:2026.52", "180 MiB of 256 MiB", "9173c602", "0 3 * * *", "run 1a2b3c4d", "api_uploads", "5 hours":
+        for text in (
+            "api:2026.52",
+            "180 MiB of 256 MiB",
+            "9173c602",
+            "0 3 * * *",
+            "run 1a2b3c4d",
+            "api_uploads",
+            "5 hours",
+        ):
             self.assertIn(text, page)
         self.assertEqual(self.value(TOO_WIDE), [])
         self.picture(f"application-{width}")
@@ -169,7 +188,9 @@ class Dashboard(unittest.TestCase):
         chosen = self.value("root.dataset.theme")
         self.chromium.open(self.address, width)
         self.assertEqual(self.value("root.dataset.theme"), chosen)
-        self.assertEqual(self.value("performance.getEntriesByType('resource').filter((each) => !each.name.startsWith(origin))"), [])
+        self.assertEqual(
+            self.value("performance.getEntriesByType('resource').filter((each) => !each.name.startsWith(origin))"), []
+        )
 
     def a_crash_has_its_last_lines(self) -> None:
         self.report()
@@ -188,7 +209,8 @@ class Dashboard(unittest.TestCase):
           window.card = {CARDS}[30]; card.querySelector('a').focus(); card.scrollIntoView();
           getSelection().selectAllChildren(card.querySelector('p'))""")
         state = """[getSelection().toString(), document.activeElement.textContent, card.isConnected,
-          Math.abs(card.getBoundingClientRect().top) < 200, ...['nodes', 'costs'].map((id) => document.getElementById(id).open)]"""
+          Math.abs(card.getBoundingClientRect().top) < 200,
+          ...['nodes', 'costs'].map((id) => document.getElementById(id).open)]"""
         before = self.value(state)
         self.assertEqual(before[2:], [True, True, False, True])
         self.report(failing="site9")

@@ -200,7 +200,8 @@ class Health(Reports, unittest.TestCase):
         self.report(applications=({"name": "shop", "state": "failed", "failed": {"version": "1", "why": evil}},))
         self.assertNotIn("\x1b", self.terrace("status", "-html=status.html"))
         page = (self.cluster.directory / "status.html").read_text()
-        self.assertRegex(page, r'(?s)<main>\n<section id="verdict" class="card verdict critical">.*shop has failed.*<h2>etcd')
+        first = '<main>\n<section id="verdict" class="card verdict critical">'
+        self.assertRegex(page, f"(?s){first}.*shop has failed.*<h2>etcd")
         self.assertNotIn("<script>alert", page)
 
     def test_the_console_has_no_control_characters(self) -> None:

@@ -53,10 +53,10 @@ struct Sampled {
     AppReport& app = report.applications.emplace_back();
     app.name = "shop";
     app.services.emplace_back().hosts = {"a.com"};
-    report.data.emplace().volumes = {{.name = "shop_data", .app = "shop", .bytes = 7000}};
+    report.data.emplace().volumes = {{.name = "shop_data", .app = "shop", .instance = "i-1", .bytes = 7000}};
     for (const char* instance : {"i-1", "i-2"}) {
       usage.nodes.push_back({instance, "worker", true});
-      usage.tasks.push_back({.app = "shop", .state = "running", .load = TaskLoad{100, 1000}});
+      usage.tasks.push_back({"shop", "web", instance, "running", 0, 0, 0, TaskLoad{100, 1000}});
       workers[instance].traffic = ProxyTraffic{"first", {{"shop", {.requests = 5000}}}};
     }
   }

@@ -129,7 +129,7 @@ TEST(Messages, EachOutcomeSinceTheWebhookIsToldOnce) {
   };
   add("deploy", 50, outcome::kSucceeded);
   add("deploy", 90, outcome::kRunning);
-  add("scale", 110, outcome::kSucceeded);
+  add("move", 110, outcome::kStarted);
   add("restore", 120, outcome::kFailed);
   EXPECT_THAT(new_outcomes(book, "harbor", history), ElementsAre(HasSubstr("The restore v4 of shop has failed")));
   EXPECT_THAT(new_outcomes(book, "harbor", AppHistory()), IsEmpty());
@@ -146,7 +146,8 @@ TEST(Messages, EachOutcomeSinceTheWebhookIsToldOnce) {
 TEST(Messages, AHandoverNamesItsApplications) {
   MessageBook book{100};
   DiskBook disks;
-  disks.disks.push_back({.place = Place("i-2"), .arrived = 130});
+  disks.disks.push_back({"vol-1", Place("i-2"), "worker", "a"});
+  disks.disks[0].arrived = 130;
   disks.events = {
       {90, "arrived", "", "i-0", ""}, {120, "attach", "", "i-1", ""}, {130, "arrived", "", "i-1", "It is on i-2."}};
   const std::vector<VolumeReport> volumes = {{"shop_data", "shop", "i-2"}, {"blog_data", "blog", "i-3"}};

@@ -52,7 +52,7 @@ class ApplicationPage {
 
   // While the report is old, the cluster's problems say why.
   std::string verdict(const std::string& id) const {
-    cluster::Verdict own{facts_.verdict.problems, fmt::format("Version {}, from {}, since {}.", app_.version, app_.who,
+    cluster::Verdict own{facts_.verdict.problems, fmt::format("Version {}, from {}, for {}.", app_.version, app_.who,
                                                               age_text(app_.since, facts_.now))};
     if (facts_.verdict.covers_applications)
       std::erase_if(own.problems, [&](const cluster::Problem& each) { return each.app != app_.name; });

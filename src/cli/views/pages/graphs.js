@@ -74,7 +74,7 @@ function draw_graph(element, load, days, look) {
     axisLineColor: colour("--line"),
     axisLabelFontSize: 12,
     axes: {
-      x: { drawGrid: false, pixelsPerLabel: 60 },
+      x: { drawGrid: false, pixelsPerLabel: days === 1 ? 60 : 32 },
       y: { axisLabelFormatter: unit.text, axisLabelWidth: 56, labelsKMG2: unit === UNITS.bytes, pixelsPerLabel: 32 },
     },
     showLabelsOnHighlight: false,

@@ -14,7 +14,9 @@ std::vector<std::string> new_outcomes(MessageBook& book, const std::string& clus
   std::vector<std::string> messages;
   std::set<std::string> running;
   for (const HistoryEntry& entry : history.entries) {
-    if (!has_word("deploy rollback restore secret", entry.change.action)) continue;
+    // A move of volumes takes the place of a handover. One of a task has no outcome.
+    if (!has_word("deploy rollback secret restore move", entry.change.action) || entry.outcome == outcome::kStarted)
+      continue;
     const std::string name = entry.app + " " + entry.name();
     uint64_t& seen = book.seen[entry.app];
     if (entry.outcome == outcome::kRunning) {

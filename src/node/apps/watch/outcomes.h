@@ -1,4 +1,4 @@
-// Finds the deploys, restores and handovers of disks that have ended since the last messages.
+// Finds the deploys, restores, moves of volumes and handovers of disks that have ended since the last messages.
 #pragma once
 
 #include <string>
