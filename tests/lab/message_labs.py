@@ -87,7 +87,7 @@ class Messages(BackupCase):
 
         self.swarm.control("/fail-launches?NoCapacity")  # the lab's new nodes would come sooner than AWS's
         self.swarm.run("replace", "worker-1")
-        self.expect("Critical.*worker.*It affects blog, shop")
+        self.expect("Critical.*worker.*It affects blog, shop.*i-[0-9a-f]+ is terminating")
         self.swarm.control("/fail-launches?")
         self.expect("handover of a disk has succeeded. It affects blog, shop", "Ended.*worker")
 

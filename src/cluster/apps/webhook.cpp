@@ -31,13 +31,12 @@ Result<std::string> run_webhook_test(Apps& apps, const std::optional<WebhookSett
       .timeout = timeout,
       .timed_out = {Error::kTimeout, "The swarm leader has not sent the test in " + elapsed_text(timeout)}};
   std::string error;
-  TRY(await_leader(apps.cluster, apps.reporter, wait, "The webhook is set, but untested. Run \"terrace webhook test\".",
-                   [&]() -> Result<Poll> {
-                     apps.reporter.progress("Waiting for the swarm leader to send a test");
-                     const MessageBook book = TRY(apps.cluster.read(kMessageBook)).value.value_or(MessageBook());
-                     error = book.test_error;
-                     return book.tested == settings.request ? Poll::kDone : Poll::kWaiting;
-                   }));
+  TRY(await_leader(apps.cluster, apps.reporter, wait, "The test may still arrive.", [&]() -> Result<Poll> {
+    apps.reporter.progress("Waiting for the swarm leader to send a test");
+    const MessageBook book = TRY(apps.cluster.read(kMessageBook)).value.value_or(MessageBook());
+    error = book.test_error;
+    return book.tested == settings.request ? Poll::kDone : Poll::kWaiting;
+  }));
   return error;
 }
 
@@ -56,8 +55,9 @@ Status<> set_webhook(Apps& apps, const std::string& url, Duration timeout) {
   const std::optional<WebhookSettings> before = TRY(apps.cluster.read(kWebhookSettings, IfDamaged::kNoValue)).value;
   const std::optional<app::SecretValue> earlier = TRY(apps.read_parameter(parameter));
   const std::string version = TRY(apps.write_parameter(parameter, url, kWebhookDescription, earlier.has_value()));
-  const std::string error = TRY(run_webhook_test(apps, before, timeout));
-  if (error.empty()) return {};
+  const Result<std::string> tested = run_webhook_test(apps, before, timeout);
+  if (tested.ok() && tested->empty()) return {};
+  const std::string error = tested.ok() ? *tested : sentences_of(tested.error());
   const std::optional<app::SecretValue> present = TRY(apps.read_parameter(parameter));
   if (!present || present->version != version)
     return fail_with(Error::kConflict, kWebhookTestFailed, error + " Somebody else has changed the webhook meanwhile.");

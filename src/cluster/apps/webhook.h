@@ -10,8 +10,8 @@ namespace terrace::cluster {
 // No error repeats the URL.
 Status<> check_webhook_url(const std::string& url);
 
-// Stores the URL, and waits until the swarm leader has sent a test to it. If the test fails, the earlier URL comes
-// back. After kTimeout and kInterrupted, the new one stays.
+// Stores the URL, and waits until the swarm leader has sent a test to it. Unless that has arrived, the earlier URL
+// comes back.
 Status<> set_webhook(Apps& apps, const std::string& url, Duration timeout);
 Status<> test_webhook(Apps& apps, Duration timeout);
 // Returns whether there was one.

@@ -111,6 +111,7 @@ class AppJudge {
     }
     for (const ServiceView& each : app_.services) {
       const auto run = last.find(each.name);
+      if (app_.stopped.contains(each.name)) continue;
       if (each.schedule.empty() || run == last.end() || run->second.state == RunState::kSucceeded) continue;
       problems_.push_back({Level::kWarning,
                            HealthArea::kApplications,

@@ -1,7 +1,7 @@
 #include "node/worker/traffic_counter.h"
 
 #include <algorithm>
-#include <cmath>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -13,35 +13,35 @@
 
 namespace terrace::node {
 
-Task<Status<>> TrafficCounter::update(DockerEngine& docker, Duration now) {
-  constexpr size_t kMaxBytes = kCountedProxyLines * 1024;               // HAProxy cuts a line at 600 bytes
-  counted_ = std::clamp(counted_, now - std::chrono::minutes(2), now);  // after errors, or a change of the clock
+Task<Result<std::vector<LogLine>>> read_proxy_lines(DockerEngine& docker, size_t count, int64_t since) {
+  constexpr size_t kLineBytes = 1024;  // HAProxy cuts a line at 600 bytes
   const std::string path = fmt::format("/containers/{}/logs?stdout=1&timestamps=1&details=1&tail={}&since={}",
-                                       kProxyContainer, kCountedProxyLines, whole_seconds(counted_));
-  const Result<std::string, DockerError> output = co_await docker.read(path, kMaxBytes);
+                                       kProxyContainer, count, since);
+  const Result<std::string, DockerError> output = co_await docker.read(path, count * kLineBytes);
   if (!output.ok()) co_return Failure{output.error().message};
-  add(log_lines(*output, "", {}).lines);
-  co_return Status<>();
+  co_return log_lines(*output, "", {}).lines;
 }
 
-void TrafficCounter::add(const std::vector<LogLine>& lines) {
-  if (lines.empty()) return;
-  const auto time_of = [](const LogLine& line) { return aws::parse_timestamp(line.time).value_or(Duration{0}); };
-  const Duration first = time_of(lines.front()), last = time_of(lines.back());
-  const bool is_cut = lines.size() >= kCountedProxyLines && first > counted_ && last > first;
-  // The time before the first line counts as if it had the same rate.
-  const double weight = is_cut ? std::chrono::duration<double>(last - counted_) / (last - first) : 1;
-  double owed = 0;
-  for (const LogLine& line : lines) {
-    const std::optional<LoggedRequest> logged = time_of(line) > counted_ ? logged_request(line.text) : std::nullopt;
-    if (!logged) continue;
-    owed += weight;
-    const double whole = std::floor(owed);
-    owed -= whole;
-    traffic_.apps[logged->app].count(logged->request.status, logged->request.milliseconds,
-                                     static_cast<uint64_t>(whole));
+Task<Status<>> TrafficCounter::update(Reader read, Duration now) {
+  // Docker decodes as many lines as it is asked for, however old they are.
+  static constexpr std::array<size_t, 3> kCounts = {500, 4000, 32000};
+  counted_ = std::min(counted_, now);  // the clock may have been set back
+  const auto is_new = [this](const LogLine& line) { return aws::parse_timestamp(line.time) > counted_; };
+  std::vector<LogLine> lines;
+  bool is_whole = false;
+  for (size_t index = 0; index < kCounts.size() && !is_whole; ++index) {
+    Result<std::vector<LogLine>> newest = co_await read(kCounts.at(index), whole_seconds(counted_));
+    if (!newest.ok()) co_return Failure{newest.error()};
+    lines = std::move(*newest);
+    is_whole = lines.size() < kCounts.at(index) || !is_new(lines.front());
   }
-  counted_ = std::max(counted_, last);
+  if (!is_whole) ++traffic_.overflows;
+  for (const LogLine& line : lines) {
+    if (const std::optional<LoggedRequest> logged = is_new(line) ? logged_request(line.text) : std::nullopt)
+      traffic_.apps[logged->app].count(logged->request.status, logged->request.milliseconds);
+  }
+  if (!lines.empty()) counted_ = std::max(counted_, aws::parse_timestamp(lines.back().time).value_or(counted_));
+  co_return Status<>();
 }
 
 }  // namespace terrace::node

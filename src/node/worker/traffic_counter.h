@@ -2,6 +2,7 @@
 // again with each new route.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,17 +13,16 @@
 
 namespace terrace::node {
 
-// Of more requests than these between two reads, the last ones stand for all.
-inline constexpr size_t kCountedProxyLines = 5000;
+Task<Result<std::vector<LogLine>>> read_proxy_lines(DockerEngine& docker, size_t count, int64_t since);
 
 class TrafficCounter {
  public:
   // `now` is wall time.
   explicit TrafficCounter(Duration now) : counted_(now), traffic_{rfc3339_nano(now)} {}
 
-  Task<Status<>> update(DockerEngine& docker, Duration now);
-  // Takes the newest lines since the last call.
-  void add(const std::vector<LogLine>& lines);
+  // Returns the newest `count` lines, without those that are older than the second `since`.
+  using Reader = std::function<Task<Result<std::vector<LogLine>>>(size_t count, int64_t since)>;
+  Task<Status<>> update(Reader read, Duration now);
   const ProxyTraffic& traffic() const { return traffic_; }
 
  private:

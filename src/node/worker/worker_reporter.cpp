@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kVolumeSizeInterval = std::chrono::minutes(1);
 constexpr Duration kLoadInterval = std::chrono::seconds(10);
-constexpr Duration kTrafficInterval = std::chrono::seconds(15);
+constexpr Duration kTrafficInterval = std::chrono::seconds(5);
 constexpr Duration kExitPollInterval = std::chrono::seconds(2);
 constexpr Duration kReportRepairInterval = std::chrono::minutes(1);  // a restore of etcd may have changed the key
 
@@ -107,10 +107,11 @@ Task<void> WorkerReporter::follow_disk() {
 
 Task<void> WorkerReporter::watch_traffic() {
   TrafficCounter counter(parts_.loop.clock().wall());
+  const TrafficCounter::Reader read = std::bind_front(read_proxy_lines, std::ref(parts_.docker));
   while (true) {
     Status<> counted;
     if (parts_.proxy->is_running())
-      counted = co_await catch_exceptions(counter.update(parts_.docker, parts_.loop.clock().wall()));
+      counted = co_await catch_exceptions(counter.update(read, parts_.loop.clock().wall()));
     warnings_.check("counting the requests", counted);
     report_.traffic = counted.ok() ? std::optional(counter.traffic()) : std::nullopt;
     co_await parts_.loop.sleep(kTrafficInterval);

@@ -60,6 +60,7 @@ class Dashboard(unittest.TestCase):
         why = f"waiting for the node {lost}, which has {EVIL}"
         apps = {name: application(name, why if name == failing else "") for name in names}
         apps[failing]["services"][0] |= {"warnings": {"stopped": "web is stopped."}, "failed_task": "web.1.abc"}
+        apps[failing]["services"][0]["faults"] = ["web.1: unhealthy: its health check printed: <a>\nREDIS_URL=x"]
         apps["api"]["services"].append({"name": "report", "image": "a", "state": "idle", "schedule": "0 3 * * *"})
         report = {"time": ago(0), "applications": list(apps.values()), "domain": "example.com"}
         report |= {

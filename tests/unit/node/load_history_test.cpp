@@ -4,12 +4,12 @@
 
 #include <random>
 
+#include "base/loop.h"
 #include "node/apps/watch/load_sampler.h"
 #include "node/worker/traffic_counter.h"
 
 namespace terrace::node::load_history_test {
 
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr int64_t kStart = 1'800'000'000;  // an interval begins
@@ -19,33 +19,41 @@ LogLine logged(Duration time, int status, int duration) {
           fmt::format(R"(request shop host.a.com web.1 10.0.0.1 {} {} -- GET "/")", status, duration)};
 }
 
-TEST(LoadHistory, EachRequestCountsOnceAndABusyProxysLastOnesStandForAll) {
-  for (const int per_second : {1, 100, 1000, 3000}) {
-    TrafficCounter counter{seconds(kStart)};
-    std::vector<LogLine> log;
-    for (int read = 0; read < 2; ++read) {
-      for (int each = 0; each < 15 * per_second; ++each) {
-        const auto number = static_cast<int64_t>(log.size()) + 1;
-        log.push_back(
-            logged(seconds(kStart) + Duration(seconds(number)) / per_second, number % 5 == 0 ? 503 : 200, 40));
-      }
-      counter.add({log.end() - std::min<ptrdiff_t>(std::ssize(log), kCountedProxyLines), log.end()});
-    }
+TEST(LoadHistory, EachRequestCountsOnceInAnyBursts) {
+  VirtualClock clock;
+  VirtualWaiter waiter{clock};
+  Loop loop{clock, &waiter};
+  std::vector<LogLine> log;
+  const auto read = [&](size_t count, int64_t /*since*/) -> Task<Result<std::vector<LogLine>>> {
+    co_return std::vector(log.end() - static_cast<ptrdiff_t>(std::min(log.size(), count)), log.end());
+  };
+  Duration now = seconds(kStart);
+  TrafficCounter counter(now);
+  const auto burst = [&](size_t count) {
+    for (now += seconds(5); count > 0; --count)
+      log.push_back(logged(now += std::chrono::microseconds(1), log.size() % 5 == 4 ? 503 : 200, 40));
+    ASSERT_TRUE(loop.run(counter.update(read, now)).ok());
+  };
+  for (const size_t count : {1U, 0U, 499U, 500U, 4100U, 3U, 0U}) {
+    burst(count);
     const Traffic& traffic = counter.traffic().apps.at("shop");
-    EXPECT_NEAR(traffic.requests, log.size(), log.size() / 500);
-    EXPECT_NEAR(traffic.errors, log.size() / 5, log.size() / 500);
+    EXPECT_EQ(std::tuple(traffic.requests, traffic.errors, counter.traffic().overflows),
+              std::tuple(log.size(), log.size() / 5, 0U));
   }
+  burst(32001);
+  EXPECT_EQ(counter.traffic().overflows, 1U);
 }
 
 TEST(LoadHistory, ResponseTimesAreRoundedUpAndLeaveWebSocketsOut) {
   Traffic traffic;
   EXPECT_EQ(traffic.milliseconds_of(50), std::nullopt);
-  traffic.count(200, 12, 90);
-  traffic.count(200, 900'000, 10);
-  traffic.count(101, 900'000, 500);
+  for (int each = 0; each < 100; ++each) {
+    traffic.count(200, each < 90 ? 12 : 900'000);
+    traffic.count(101, 900'000);
+  }
   EXPECT_EQ(traffic.milliseconds_of(50), 15U);
   EXPECT_EQ(traffic.milliseconds_of(95), 60'000U);
-  EXPECT_EQ(traffic.requests, 600U);
+  EXPECT_EQ(traffic.requests, 200U);
 }
 
 struct Sampled {
@@ -65,7 +73,7 @@ struct Sampled {
     for (int turn = 0;; ++turn) {
       change(turn);
       for (auto& [instance, own] : workers) {
-        if (own.traffic) own.traffic->apps["shop"].count(200, 12, 1);
+        if (own.traffic) own.traffic->apps["shop"].count(200, 12);
         own = parse_worker_report(to_text(own));
       }
       const auto ended = sampler.observe(report, usage, workers, now += 10);
@@ -95,6 +103,21 @@ TEST(LoadHistory, TheRateHoldsThroughRestartsOfAgentsAndOfTheLeader) {
                 std::tuple(200U, 2000U, 7000U, 15U));
     }
   }
+}
+
+TEST(LoadHistory, RequestsOfWhichManyAreMissingAreUnknown) {
+  Sampled cluster;
+  EXPECT_FALSE(cluster
+                   .interval([&](int turn) {
+                     if (turn == 15) cluster.sampler = LoadSampler();
+                   })
+                   .requests);
+  EXPECT_FALSE(cluster
+                   .interval([&](int turn) {
+                     if (turn == 1) ++cluster.workers["i-1"].traffic->overflows;
+                   })
+                   .requests);
+  EXPECT_EQ(cluster.interval().requests, 60U);
 }
 
 TEST(LoadHistory, WhatWasNotMeasuredIsNotZero) {

@@ -53,11 +53,15 @@ TEST(Messages, ACrashLoopIsToldOnceAndEndsOnceUnderAnyLeaders) {
     for (int turn = 0; turn < 60; ++turn) {
       if (turn % 10 == 9 && random() % 2 == 0) leaders.watch = IncidentWatch();
       const std::vector problems = random() % 4 == 0 ? std::vector{loop} : std::vector{down, loop};
-      std::ranges::copy(leaders.pass(kRound * (1 + random() % 8), problems), std::back_inserter(messages));
+      std::ranges::copy(leaders.pass(kRound * static_cast<int64_t>(1 + random() % 8), problems),
+                        std::back_inserter(messages));
     }
     EXPECT_THAT(messages, ElementsAre(AllOf(HasSubstr("why app_crash_loop"), HasSubstr("Run `terrace apps`")))) << seed;
     leaders.watch = IncidentWatch();
-    EXPECT_THAT(leaders.pass(3600), ElementsAre(AllOf(HasSubstr("Ended"), HasSubstr("shop has app_crash_loop"))));
+    if (seed % 2 == 0) leaders.view.running_apps = {"shop"};
+    EXPECT_THAT(leaders.pass(3600),
+                ElementsAre(AllOf(HasSubstr("Ended"),
+                                  testing::EndsWith(seed % 2 == 0 ? "shop has app_crash_loop." : "or removed."))));
   }
 }
 

@@ -35,7 +35,7 @@ class ApplicationPage {
       : facts_(facts), app_(app), extras_(extras) {}
 
   std::string text(const std::string& verdict_id) const {
-    return verdict(verdict_id) + addresses() + part("Crashes", crashes()) + part("Waiting", operations()) +
+    return verdict(verdict_id) + addresses() + part("Failures", crashes()) + part("Waiting", operations()) +
            part("Load", load()) + part("Tasks", services() + tasks()) + part("Schedules", schedules()) +
            part("History", history()) + part("Volumes", volumes()) + part("Backups", backups());
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "aws/timestamp.h"
 #include "base/age.h"
@@ -16,6 +17,7 @@
 #include "cli/views/verdict_card.h"
 #include "cluster/apps/data/backups.h"
 #include "node/etcd/snapshots.h"
+#include "node/health/check_output.h"
 
 namespace terrace::cli {
 
@@ -277,7 +279,9 @@ bool write_status_page(Context& context, const std::string& path, const ClusterS
     const Result<cluster::Apps> apps = cluster::Apps::open(access, std::nullopt, false);
     past.update(apps);
   }
-  return write_page(context, path, status_page(status, past, PageKind::kFile));
+  std::string page = status_page(status, past, PageKind::kFile);
+  RE2::GlobalReplace(&page, RE2(std::string(node::kCheckPrinted) + "[^<]*", RE2::Latin1), node::kCheckFails);
+  return write_page(context, path, page);
 }
 
 }  // namespace terrace::cli

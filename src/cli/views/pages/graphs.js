@@ -78,6 +78,7 @@ function draw_graph(element, load, days, look) {
       y: { axisLabelFormatter: unit.text, axisLabelWidth: 56, labelsKMG2: unit === UNITS.bytes, pixelsPerLabel: 32 },
     },
     showLabelsOnHighlight: false,
+    legendFormatter: () => "", // its own has inline styles, which the page forbids
     interactionModel: {},
     underlayCallback: (canvas, area, own) => mark_deploys(load.deploys, canvas, area, own),
     highlightCallback: (_event, _x, _points, index) => describe_sample(element, rows[index]),

@@ -51,7 +51,8 @@ async function update() {
     if (text !== seen) {
       const page = new DOMParser().parseFromString(text, "text/html");
       document.title = page.title;
-      for (const part of ["h1", "#subtitle", "main"]) copy_children(document.querySelector(part), page.querySelector(part));
+      for (const part of ["h1", "#subtitle", "main"])
+        copy_children(document.querySelector(part), page.querySelector(part));
       seen = text;
       document.dispatchEvent(new Event("changed"));
     }

@@ -7,15 +7,15 @@
 
 namespace terrace::node {
 
-void Traffic::count(uint64_t status, uint64_t milliseconds, uint64_t weight) {
+void Traffic::count(uint64_t status, uint64_t milliseconds) {
   constexpr uint64_t kSwitchingProtocols = 101, kFirstServerError = 500;
-  requests += weight;
-  if (status >= kFirstServerError) errors += weight;
+  ++requests;
+  if (status >= kFirstServerError) ++errors;
   if (status == 0 || status == kSwitchingProtocols) return;  // a WebSocket's time is that of its whole life
   const auto* const bound = std::lower_bound(kResponseTimeBounds.begin(), kResponseTimeBounds.end() - 1, milliseconds);
   const auto index = static_cast<size_t>(bound - kResponseTimeBounds.begin());
   times.resize(std::max(times.size(), index + 1));
-  times[index] += weight;
+  ++times[index];
 }
 
 void Traffic::add_gain(const Traffic& before, const Traffic& now) {
@@ -47,6 +47,7 @@ void describe(Fields& fields, Traffic& traffic) {
 void describe(Fields& fields, ProxyTraffic& traffic) {
   fields.required("run", traffic.run);
   fields.optional("apps", traffic.apps);
+  fields.optional("overflows", traffic.overflows);
 }
 
 }  // namespace terrace::node

@@ -24,7 +24,7 @@ struct Traffic {
   bool operator==(const Traffic&) const = default;
 
   // `status` is 0 for a request without a response.
-  void count(uint64_t status, uint64_t milliseconds, uint64_t weight);
+  void count(uint64_t status, uint64_t milliseconds);
   // Adds what a counter has gained from `before` to `now`.
   void add_gain(const Traffic& before, const Traffic& now);
   // Returns the time within which this share of the responses has ended, or nullopt without any.
@@ -35,6 +35,7 @@ struct Traffic {
 struct ProxyTraffic {
   std::string run;                           // they start from 0 with each new value
   std::map<std::string, Traffic> apps = {};  // by application
+  uint64_t overflows = 0;                    // how often it had more requests than it could count
   bool operator==(const ProxyTraffic&) const = default;
 };
 

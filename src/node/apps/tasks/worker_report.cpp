@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "docker/fields.h"
 #include "docker/task_spec.h"
+#include "node/health/check_output.h"
 #include "records/node_condition.h"
 
 namespace terrace::node {

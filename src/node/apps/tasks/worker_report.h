@@ -77,9 +77,6 @@ std::set<std::string> image_volumes_of(const WorkerReports& reports, const std::
 std::set<std::string> instances_with_networks(const std::vector<SwarmNode>& nodes, const WorkerReports& reports,
                                               const std::string& app);
 
-// In an exit_cause(), the program's own output follows these words.
-inline constexpr const char* kCheckPrinted = "its health check printed: ";
-
 // Returns why an inspected container has exited, or an empty string if Docker knows only its exit code.
 std::string exit_cause(const nlohmann::json& container);
 

@@ -156,8 +156,10 @@ void IncidentWatch::end_incidents(std::map<std::string, Incident>& incidents, co
     const int64_t calm = calm_.try_emplace(name, view.now).first->second;
     if (view.now - calm < calm_seconds(incident)) continue;
     incident.ended = view.now;
-    messages.push_back(message_text(
-        view.cluster, fmt::format("Ended after {}: {}.", age_text(incident.began, calm), incident.summary), "", ""));
+    std::string text = fmt::format("Ended after {}: {}.", age_text(incident.began, calm), incident.summary);
+    if (const std::string app = app_without_tasks(name); !app.empty() && !view.running_apps.contains(app))
+      text += fmt::format(" {} has not recovered: it is stopped, scaled to 0 or removed.", app);
+    messages.push_back(message_text(view.cluster, text, "", ""));
   }
 }
 

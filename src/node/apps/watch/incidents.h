@@ -17,10 +17,11 @@ inline constexpr int64_t kPlannedProblemLasts = 600;  // the same during planned
 struct IncidentView {
   std::string cluster;
   int64_t now = 0;
-  std::vector<Problem> problems;         // worst first
-  bool is_complete = true;               // otherwise a problem that is missing may still be there
-  bool has_planned_work = false;         // a reboot or a roll
-  std::set<std::string> busy_apps = {};  // with a deploy, a restore or a move
+  std::vector<Problem> problems;            // worst first
+  bool is_complete = true;                  // otherwise a problem that is missing may still be there
+  bool has_planned_work = false;            // a reboot or a roll
+  std::set<std::string> busy_apps = {};     // with a deploy, a restore or a move
+  std::set<std::string> running_apps = {};  // that should have tasks
 };
 
 // A new leader starts its times again, and has the incidents of the last one.

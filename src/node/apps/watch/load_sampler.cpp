@@ -10,7 +10,7 @@ namespace terrace::node {
 namespace {
 
 constexpr int64_t kLongestObservationGap = 60;
-constexpr uint64_t kFewestCountedSeconds = 60;  // the proxies report every 15
+constexpr uint64_t kFewestCountedSeconds = 240;  // of an interval
 
 // Returns nullopt unless each volume was measured.
 std::optional<uint64_t> size_of_volumes(const AppsReport& report, const std::string& app) {
@@ -33,6 +33,7 @@ std::map<std::string, LoadSample> LoadSampler::observe(const AppsReport& report,
     for (const auto& [app, sums] : sums_) ended[app] = sample_of(sums);
     sums_.clear();
     counted_seconds_ = 0;
+    has_overflow_ = false;
   }
   add_usage(report, usage);
   add_traffic(usage, workers, now - observed_);
@@ -77,7 +78,8 @@ void LoadSampler::add_traffic(const Usage& usage, const WorkerReports& workers, 
   counted_seconds_ += static_cast<uint64_t>(elapsed);
   for (const auto& [instance, now] : counters_) {
     ProxyTraffic& before = counters.at(instance);
-    if (before.run != now.run) before.apps.clear();
+    if (before.run != now.run) before = ProxyTraffic();
+    has_overflow_ = has_overflow_ || now.overflows != before.overflows;
     for (const auto& [app, traffic] : now.apps) {
       if (sums_.contains(app)) sums_.at(app).traffic.add_gain(before.apps[app], traffic);
     }
@@ -92,7 +94,7 @@ LoadSample LoadSampler::sample_of(const Sums& sums) const {
     sample.millicores = sums.millicores / sums.count;
     sample.memory = sums.memory / sums.count;
   }
-  if (!sums.is_public || counted_seconds_ < kFewestCountedSeconds) return sample;
+  if (!sums.is_public || has_overflow_ || counted_seconds_ < kFewestCountedSeconds) return sample;
   sample.seconds = counted_seconds_;
   sample.requests = sums.traffic.requests;
   sample.errors = sums.traffic.errors;

@@ -34,6 +34,7 @@ class LoadSampler {
   int64_t observed_ = 0;                          // when observe() was last called
   std::map<std::string, Sums> sums_;              // by application, in this interval
   uint64_t counted_seconds_ = 0;                  // of this interval, in which all proxies have counted
+  bool has_overflow_ = false;                     // in this interval
   std::map<std::string, ProxyTraffic> counters_;  // as last seen, by instance
 };
 

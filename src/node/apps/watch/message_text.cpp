@@ -4,7 +4,7 @@
 #include <re2/re2.h>
 
 #include "base/encoding.h"
-#include "node/apps/tasks/worker_report.h"
+#include "node/health/check_output.h"
 #include "node/health/health_nodes.h"
 
 namespace terrace::node {
@@ -18,7 +18,7 @@ constexpr size_t kMaxMessagePartBytes = 800;
 std::string without_output(std::string text) {
   static const RE2 kLogin(R"(://[^/\s]*@)"), kQuotedValue(R"(: "[^"]*")");
   if (const size_t output = text.find(kCheckPrinted); output != std::string::npos)
-    text = text.substr(0, output) + "its health check fails";
+    text = text.substr(0, output) + kCheckFails;
   RE2::GlobalReplace(&text, kLogin, "://");
   RE2::GlobalReplace(&text, kQuotedValue, R"(: "...")");
   return text;

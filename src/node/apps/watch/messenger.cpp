@@ -43,6 +43,15 @@ std::vector<Group> groups_in(const GroupListing& listing) {
   return groups;
 }
 
+// Auto Scaling forgets a terminated instance, which is why its group is short. etcd's report names its own.
+void add_terminated(Group& group, std::vector<Node>& when_full) {
+  if (std::ssize(group.nodes) >= group.desired || group.role == "etcd") when_full = group.nodes;
+  for (Node node : when_full) {
+    node.lifecycle = "Terminated";
+    if (std::ranges::count(group.nodes, node.id, &Node::id) == 0) group.nodes.push_back(std::move(node));
+  }
+}
+
 std::set<std::string> apps_with_planned_work(const AppsReport& report) {
   std::set<std::string> apps;
   for (const AppReport& app : report.applications) {
@@ -111,6 +120,7 @@ Task<Result<IncidentView>> Messenger::observe(const View* view) {
   const ClusterGroups::Listed listing = co_await parts_.groups.list(kIdleListingAge);
   if (!listing.ok()) co_return Failure{listing.error()};
   facts.groups = groups_in(**listing);
+  for (Group& group : facts.groups) add_terminated(group, full_groups_[group.role]);
   Result<std::vector<Machine>> machines = co_await registered_machines(parts_.etcd, parts_.endpoint);
   if (!machines.ok()) co_return Failure{machines.error()};
   facts.machines = listed_machines(std::move(*machines), **listing);
@@ -126,6 +136,9 @@ Task<Result<IncidentView>> Messenger::observe(const View* view) {
   facts.disk_settings = view->disk_settings;
   Verdict verdict = judge_cluster(facts, true);
   IncidentView seen{parts_.cluster, facts.now_s, {}, verdict.covers_applications && view->report.data};
+  for (const AppReport& app : view->report.applications) {
+    if (app.desired() > 0 || app.done() > 0) seen.running_apps.insert(app.name);
+  }
   if (verdict.state() == HealthState::kHealthy) co_return seen;
 
   // These two matter only while something is wrong, and each read costs money.

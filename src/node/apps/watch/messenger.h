@@ -56,11 +56,12 @@ class Messenger {
   Parts parts_;
   CachedRecord<MessageBook> stored_{parts_.store, kMessageBook};
   IncidentWatch incidents_;
-  std::optional<WebhookMessage> unsent_;  // it has left the outbox, and has not been put back yet
-  std::string send_error_;                // of that message
-  std::string book_error_;                // why the last round has failed, if that needs an operator
-  std::string request_;                   // of the last round
-  Duration next_round_{0};                // these two are monotonic
+  std::map<std::string, std::vector<Node>> full_groups_;  // by role: its nodes when it last had enough
+  std::optional<WebhookMessage> unsent_;                  // it has left the outbox, and has not been put back yet
+  std::string send_error_;                                // of that message
+  std::string book_error_;                                // why the last round has failed, if that needs an operator
+  std::string request_;                                   // of the last round
+  Duration next_round_{0};                                // these two are monotonic
   Duration next_attempt_{0};
   Duration backoff_{0};
   bool is_running_ = false;
