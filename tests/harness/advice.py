@@ -19,7 +19,8 @@ Problem = dict[str, Any]
 
 def commands_in_sources() -> set[str]:
     """Returns the commands that `status` can print. {} stands for a name, and names may follow."""
-    paths = [*world.ROOT.glob("src/cluster/health/health*.cpp"), world.ROOT / "src/cluster/secrets/certificates.cpp"]
+    sources = "cluster/health/health*.cpp", "node/health/*.cpp", "cluster/secrets/certificates.cpp"
+    paths = [path for each in sources for path in world.ROOT.glob(f"src/{each}")]
     text = re.sub(r'" \+ ids\[0\] \+ "', "{}", "".join(path.read_text() for path in paths))
     return {each.strip() for each in re.findall(r'(?<!\\)"(terrace [a-z][^"\\:.]*)"', text)}
 

@@ -22,7 +22,7 @@ from polling import until
 from postgres_case import NOBODY
 
 PAGE, DOMAIN = "docs/getting-started.md", "apps.example.com"
-ANSWERS = {"Enter a value: $": "yes", r"Zone \[new\]: $": ""}
+ANSWERS = {"Enter a value: $": "yes", r"Zone \[new\]: $": "", r"Email address .*\[none\]: $": ""}
 DOCKERFILE = """FROM scratch
 COPY root /
 COPY page /www/cgi-bin/page

@@ -4,6 +4,7 @@ import re
 import sys
 from typing import Any
 
+import advice
 import lab
 import webhook_receiver
 import writers_app
@@ -105,8 +106,10 @@ class Messages(BackupCase):
             "does not answer", until("status warns", lambda: self.problems().get("webhook_failing"), 120)["cause"]
         )
         self.file.with_suffix(".silent").unlink()
-        self.expect("deploy v1 of shop has succeeded", r"deploy v2 of shop was rolled back.*exit \(4\)")
-        until("the warning ends", lambda: "webhook_failing" not in self.problems())
+        advice.in_lab(self.swarm).fixes("webhook_failing", "terrace webhook test")
+        self.expect(
+            "This is a test", "deploy v1 of shop has succeeded", r"deploy v2 of shop was rolled back.*exit \(4\)"
+        )
 
         self.swarm.run("reboot", "worker-1")
         until("the worker has rebooted", lambda: self.swarm.nodes("worker")["worker-1"]["boots"] == 2, 240)

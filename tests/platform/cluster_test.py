@@ -177,7 +177,7 @@ class ClusterTest(unittest.TestCase):
             *((f"kms:{action}", "arn:aws:kms:*:*:key/*") for action in (
                 "CreateGrant", "Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo")),
             *((f"autoscaling:{action}", f"{groups}-worker") for action in ("SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup")),
-            *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*")),
+            *((action, f"{parameters}/apps/{name}") for action in ("ssm:GetParameter", "ssm:GetParameters") for name in ("registries", "secrets/*", "webhook")),
             *(("autoscaling:RecordLifecycleActionHeartbeat", f"{groups}-{role}") for role in ("etcd", "worker", "admiral")),
             *(("autoscaling:SetInstanceHealth", f"{groups}-{role}") for role in ("etcd", "worker", "admiral")),
             *(("autoscaling:CompleteLifecycleAction", f"{groups}-{role}") for role in ("etcd", "worker", "admiral"))})

@@ -41,7 +41,7 @@ locals {
 
   # The policies of the stacks iam, applications and alarms, without the ARNs of StoreDatabaseUrls.
   etcd_policies_length = sum([
-    5369 + 35 * length(var.cluster_name) + 18 * length(var.region) + 38 * local.partition_length,
+    5418 + 36 * length(var.cluster_name) + 19 * length(var.region) + 39 * local.partition_length,
     length(var.alarm_emails) > 0 ? 172 : 0,
     var.backups == null ? 0 : 703 + 6 * length(var.cluster_name) + 2 * length(var.region) + 6 * local.partition_length,
   ])

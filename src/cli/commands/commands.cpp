@@ -321,9 +321,9 @@ int run_command(Context& context, const Command& command, const Arguments& argum
 
 // The commands of docker compose that "terrace apps" has under another name.
 constexpr std::pair<std::string_view, std::string_view> kComposeCommands[] = {
-    {"up", "deploy"},    {"down", "remove"}, {"rm", "remove"},   {"ps", "status"},      {"config", "check"},
-    {"ls", "list"},      {"cp", "copy"},     {"stats", "top"},   {"start", "deploy"},   {"stop", "scale"},
-    {"build", "deploy"}, {"pull", "deploy"}, {"push", "deploy"}, {"compose", "deploy"}, {"secrets", "secret"}};
+    {"up", "deploy"},   {"down", "remove"},    {"rm", "remove"},     {"ps", "status"},    {"config", "check"},
+    {"ls", "list"},     {"cp", "copy"},        {"stats", "top"},     {"build", "deploy"}, {"pull", "deploy"},
+    {"push", "deploy"}, {"compose", "deploy"}, {"secrets", "secret"}};
 
 int unknown_command(const Context& context, std::string_view name) {
   std::vector<std::string_view> names;

@@ -62,7 +62,8 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
 
     def run_with_input(self, words: list[str]) -> int:
         place = {"cwd": self.terrace.directory, "env": self.terrace.environment}
-        done = subprocess.run([self.terrace.program, *words], input="hidden", capture_output=True, text=True, **place)
+        typed = "hidden" if "secret" in words else ""
+        done = subprocess.run([self.terrace.program, *words], input=typed, capture_output=True, text=True, **place)
         self.said = done.stdout + done.stderr
         return done.returncode
 

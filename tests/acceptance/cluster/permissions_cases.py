@@ -331,7 +331,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     Case("apps copy -auto-approve cluster.tfvars shop:data", codes=(1,), prints="is not a folder"),
     Case("apps backup -detach shop"),
     Case("apps remove -auto-approve -detach shop"),
-    Case("apps remove -delete-data -auto-approve shop", codes=(1,), prints="the secrets a-token, token"),
+    Case("apps remove -delete-data -auto-approve shop", codes=(1,), prints="the secrets a-token, password, token"),
     Case("apps secret remove shop token"),
     Case("apps secret rotate shop database_url", codes=(1,), prints="manages no database"),
     Case("apps logout registry.example.com"),

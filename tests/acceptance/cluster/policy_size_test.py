@@ -22,12 +22,12 @@ class PolicySizeTest(unittest.TestCase):
         harbor.set("alarm_emails", '["ops@example.com"]')
         long_names = [f"app{number:029}" for number in range(41)]
 
-        harbor.set("applications", with_databases([*long_names, "d" * 8, "e" * 8, "c" * 20, "a" * 20, "b" * 16]))
+        harbor.set("applications", with_databases([*long_names, "e" * 8, "c" * 10, "a" * 11, "b" * 16]))
         refusal = " ".join(harbor.terrace("plan", "all", expect=1).replace("│", " ").split())
         self.assertIn("Too many applications have database = true", refusal)
-        self.assertIn("45 databases fit", refusal)
+        self.assertIn("44 databases fit", refusal)
 
-        harbor.set("applications", with_databases([*long_names, "d" * 8, "e" * 8, "c" * 20, "a" * 20, "b" * 15]))
+        harbor.set("applications", with_databases([*long_names, "e" * 8, "c" * 10, "a" * 11, "b" * 15]))
         harbor.terrace("up", "-auto-approve", "all")
         iam = world.session(moto.endpoint)("iam")
         policies = [

@@ -107,7 +107,7 @@ class Slips(unittest.TestCase):
             ("top", 1, "apps top"),
             ("rm", 1, "apps remove"),
             ("ls", 1, "apps list"),
-            ("apps stop", 127, "scale"),
+            ("apps stats", 127, "top"),
             ("snapshots", 1, "etcd snapshots"),
             ("apps up", 127, "deploy"),
             ("apps ps", 127, "status"),
