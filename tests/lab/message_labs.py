@@ -106,18 +106,21 @@ class Messages(BackupCase):
             "does not answer", until("status warns", lambda: self.problems().get("webhook_failing"), 120)["cause"]
         )
         self.file.with_suffix(".silent").unlink()
-        advice.in_lab(self.swarm).fixes("webhook_failing", "terrace webhook test")
-        self.expect(
-            "This is a test", "deploy v1 of shop has succeeded", r"deploy v2 of shop was rolled back.*exit \(4\)"
-        )
+        self.expect("deploy v1 of shop has succeeded", r"deploy v2 of shop was rolled back.*exit \(4\)")
+        until("the warning ends", lambda: "webhook_failing" not in self.problems())
 
         self.swarm.run("reboot", "worker-1")
         until("the worker has rebooted", lambda: self.swarm.nodes("worker")["worker-1"]["boots"] == 2, 240)
         self.swarm.until_joined(1)
         self.terrace("roll", "-all", "-auto-approve", "worker")
+        self.expect("(handover of a disk|move v3 of shop) has succeeded")
         self.terrace("apps", "backup", "shop")
+        self.file.with_suffix(".silent").touch()
         self.terrace("apps", "restore", "-auto-approve", "-allow-data-loss", "shop")
-        self.expect("(handover of a disk|move v3 of shop) has succeeded", "restore v. of shop has succeeded")
+        until("status warns again", lambda: "webhook_failing" in self.problems(), 120)
+        self.file.with_suffix(".silent").unlink()
+        advice.in_lab(self.swarm).fixes("webhook_failing", "terrace webhook test")
+        self.expect("This is a test", "restore v. of shop has succeeded")
 
 
 if __name__ == "__main__":
