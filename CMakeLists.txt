@@ -38,8 +38,8 @@ include(cmake/compile_time.cmake)
 include(cmake/build_info.cmake)
 include(cmake/embed.cmake)
 
-# terrace_library(NAME [LIBRARY...] [SOURCES GLOB...]): a layer of docs/architecture.md, and the libraries that it may
-# include. Its sources are those in src/NAME and the folders below it, unless SOURCES names them.
+# terrace_library(NAME [LIBRARY...] [SOURCES GLOB...]): a layer of docs/internals/architecture.md, and the libraries that
+# it may include. Its sources are those in src/NAME and the folders below it, unless SOURCES names them.
 function(terrace_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" SOURCES)
   if(arg_SOURCES)

@@ -16,7 +16,7 @@ set(joined_folders
   "src/cluster/(account|nodes)" "src/cluster/(directory|etcd|names|secrets)" "src/cluster/(selftest|states|transfer)"
   "src/node/(boot|runtime)" "src/node/(database|proxy|repair|updates|worker)"
   "src/node/apps(/(history|placement|registry))?" "src/node/(health|apps/watch)" "src/node/apps/(deploy|runs|state)"
-  "src/app(/(admission|compat|render|versions))?" "src/app/(backups|registry|volumes)")
+  "src/records.*" "src/app(/(admission|compat|render|versions))?" "src/app/(backups|registry|volumes)")
 # These are compiled alone: ncurses has macros with common names.
 set(ncurses_sources src/cli/commands/cluster/menu_command.cpp src/cli/commands/lab/lab_status.cpp)
 

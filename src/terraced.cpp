@@ -1,5 +1,5 @@
-// terraced: the agent on every node of a cluster (docs/node.md). This file reads the command line, makes the effects
-// and runs the node's program.
+// terraced: the agent on every node of a cluster (docs/internals/node.md). This file reads the command line, makes the
+// effects and runs the node's program.
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>

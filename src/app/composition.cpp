@@ -9,6 +9,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
+#include "compose/https_label.h"
 #include "compose/stack.h"
 #include "compose/syntax.h"
 #include "docker/fields.h"
@@ -93,6 +94,10 @@ AppService read_service(const Json& written, const Json& dependencies) {
 }
 
 }  // namespace
+
+bool AppService::is_public() const {
+  return labels.contains(compose::kHttpsLabel);
+}
 
 bool AppService::is_idle() const {
   return labels.contains(compose::kMigrationLabel) || labels.contains(compose::kScheduleLabel);

@@ -12,7 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "docker/service.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 
@@ -79,6 +79,7 @@ struct AppService {
   bool is_global() const { return mode == ServiceMode::kGlobal || mode == ServiceMode::kGlobalJob; }
   // Returns whether it is a migration or has a schedule.
   bool is_idle() const;
+  bool is_public() const;
 };
 using AppServices = std::map<std::string, AppService>;  // by name
 

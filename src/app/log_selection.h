@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::inline app {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "app/composition.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

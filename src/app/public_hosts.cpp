@@ -49,8 +49,7 @@ uint64_t route_timeout_in(const Labels& labels) {
 }
 
 bool has_public_services(const Composition& composition) {
-  return std::ranges::any_of(read_services(composition),
-                             [](const auto& each) { return each.second.labels.contains(compose::kHttpsLabel); });
+  return std::ranges::any_of(read_services(composition), [](const auto& each) { return each.second.is_public(); });
 }
 
 }  // namespace terrace::inline app

@@ -48,10 +48,6 @@ ServiceNeeds needs_in(const Composition& composition, const AppServices& service
   return needs;
 }
 
-bool is_public_service(const AppService& service) {
-  return service.labels.contains(compose::kHttpsLabel);
-}
-
 }  // namespace
 
 std::set<std::string> services_that_finish(const Composition& composition) {
@@ -60,9 +56,9 @@ std::set<std::string> services_that_finish(const Composition& composition) {
   std::vector<std::string> roots;
   for (const auto& [name, service] : services) {
     const bool is_slow = service.stop_grace > kUsualStopGrace && service.mode == ServiceMode::kReplicated &&
-                         !service.is_idle() && !is_public_service(service);
+                         !service.is_idle() && !service.is_public();
     if (is_slow) slow.insert(name);
-    if (is_slow || is_public_service(service)) roots.push_back(name);
+    if (is_slow || service.is_public()) roots.push_back(name);
   }
   if (slow.empty()) return slow;
   const ServiceNeeds needs = needs_in(composition, services);
@@ -90,7 +86,7 @@ std::vector<std::string> behind_proxy_warnings(const Composition& composition) {
   const ServiceNeeds needs = needs_in(composition, services);
   std::map<std::string, std::string> proxies;  // by the program behind them
   for (const auto& [name, service] : services) {
-    if (!is_public_service(service) || !RE2::PartialMatch(name + " " + service.image, kProxy)) continue;
+    if (!service.is_public() || !RE2::PartialMatch(name + " " + service.image, kProxy)) continue;
     for (const std::string& other : needs.at(name)) proxies.emplace(other, name);
   }
   std::vector<std::string> warnings;

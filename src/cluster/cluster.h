@@ -7,8 +7,8 @@
 #include "aws/provider/backend.h"
 #include "base/try.h"
 #include "cluster/values.h"
-#include "records/bucket_store.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::cluster {
 

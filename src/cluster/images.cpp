@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
-#include "records/bad_versions.h"
+#include "records/cluster/bad_versions.h"
 
 namespace terrace::cluster {
 

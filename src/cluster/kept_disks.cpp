@@ -70,7 +70,7 @@ Result<std::string> send_disk_request(const Cluster& cluster, Reporter& reporter
     if (std::ranges::count(all.requests, request.id, &DiskRequest::id) == 0) all.requests.push_back(request);
   };
   if (const Result<DiskRequests> written = cluster.update(kDiskRequests, add); !written.ok())
-    return Failure{with_doubt(written.error(), "The request may be stored. The command is safe to repeat.")};
+    return Failure{with_doubt(written.error(), "The operation may be stored. The command is safe to repeat.")};
   notify_swarm_leader(cluster, reporter);
   return request.id;
 }

@@ -32,9 +32,10 @@ void notify_swarm_leader(const Cluster& cluster, Reporter& reporter) {
 Status<> send_request(const Cluster& cluster, Reporter& reporter, Leader leader,
                       const std::function<Status<>()>& write) {
   const bool is_for_swarm = leader == Leader::kSwarm;
-  const char* doubt = is_for_swarm ? "The request may be stored, and would then run within an hour. \"terrace apps\" "
-                                     "shows a request that waits. The same deploy, backup or restore is safe to repeat."
-                                   : "The request may be stored, and would then run. The command is safe to repeat.";
+  const char* doubt = is_for_swarm
+                          ? "The operation may be stored, and would then run within an hour. \"terrace apps\" "
+                            "shows an operation that waits. The same deploy, backup or restore is safe to repeat."
+                          : "The operation may be stored, and would then run. The command is safe to repeat.";
   if (const Status<> written = write(); !written.ok()) return Failure{with_doubt(written.error(), doubt)};
   if (is_for_swarm) {
     notify_swarm_leader(cluster, reporter);

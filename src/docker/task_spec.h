@@ -15,6 +15,7 @@ namespace terrace::inline docker {
 
 inline constexpr size_t kMaxVolumeNameBytes = 100;                     // TaskSpec::volumes cuts longer names
 inline constexpr Duration kUsualStopGrace = std::chrono::seconds(10);  // Docker's default
+inline constexpr std::chrono::seconds kUsualCheckTime{30};  // Docker's interval and timeout of a health check
 
 // Each worker has the program src/probe.cpp in this folder. A task that needs it mounts the folder, read-only.
 inline constexpr const char* kProbeFolder = "/var/lib/terrace/probe";

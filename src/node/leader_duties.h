@@ -13,9 +13,9 @@
 #include "node/runtime/warn_once.h"
 #include "node/swarm/machines.h"
 #include "node/updates/update_keeper.h"
-#include "records/cached_record.h"
 #include "records/catalog.h"
-#include "records/etcd.h"
+#include "records/cluster/etcd.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "records/history.h"
-#include "records/machines.h"
+#include "records/cluster/history.h"
+#include "records/cluster/machines.h"
 
 namespace terrace::node {
 

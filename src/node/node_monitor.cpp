@@ -12,8 +12,8 @@
 #include "node/etcd/etcd_image.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
-#include "records/bad_versions.h"
 #include "records/catalog.h"
+#include "records/cluster/bad_versions.h"
 
 namespace terrace::node {
 

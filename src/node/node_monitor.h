@@ -20,7 +20,7 @@
 #include "node/swarm/stopped_containers.h"
 #include "node/swarm/unused_images.h"
 #include "node/worker/data_disk.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -58,7 +58,7 @@ bool are_equal(const state::Dependencies& left, const state::Dependencies& right
 }
 
 // Creates, updates and reads follow the configuration. Deletions are then linked with the steps of each object's
-// dependencies. docs/decisions/0004-groups-between-resources.md has the rules.
+// dependencies. docs/internals/decisions/0004-groups-between-resources.md has the rules.
 class Edges {
  public:
   Edges(Plan& plan, const Units& units, const std::vector<std::vector<uint32_t>>& changes_of, bool has_outside_users)

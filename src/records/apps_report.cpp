@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdlib>
 #include "base/age.h"
-#include "records/fields.h"
+#include "records/storage/fields.h"
 
 namespace terrace::inline records {
 

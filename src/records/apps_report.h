@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 #include "base/clock.h"
-#include "records/apps.h"
-#include "records/data_report.h"
+#include "records/apps/apps.h"
+#include "records/apps/runs.h"
+#include "records/apps/usage.h"
+#include "records/cluster/repairs.h"
+#include "records/data/data_report.h"
 #include "records/pending.h"
-#include "records/repairs.h"
-#include "records/runs.h"
-#include "records/usage.h"
 
 namespace terrace::inline records {
 

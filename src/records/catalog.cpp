@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "records/etcd_recovery.h"
-#include "records/load_history.h"
-#include "records/messages.h"
-#include "records/run_input.h"
+#include "records/apps/load_history.h"
+#include "records/apps/messages.h"
+#include "records/apps/run_input.h"
+#include "records/cluster/etcd_recovery.h"
 
 namespace terrace::inline records {
 

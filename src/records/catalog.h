@@ -1,33 +1,33 @@
 // The objects that the command line and the agent exchange through the cloudinit bucket. catalog.cpp has their keys
-// and limits. The table in docs/bucket.md is generated from it.
+// and limits. The table in docs/internals/bucket.md is generated from it.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <vector>
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
+#include "records/apps/databases.h"
+#include "records/apps/image_digests.h"
+#include "records/apps/logs.h"
+#include "records/apps/run_output.h"
+#include "records/apps/runs.h"
 #include "records/apps_report.h"
-#include "records/data_jobs.h"
-#include "records/databases.h"
-#include "records/disks.h"
-#include "records/etcd.h"
-#include "records/history.h"
-#include "records/image_digests.h"
-#include "records/logs.h"
-#include "records/machines.h"
-#include "records/record.h"
-#include "records/repairs.h"
-#include "records/rolls.h"
-#include "records/run_output.h"
-#include "records/runs.h"
-#include "records/settings.h"
-#include "records/swarm.h"
-#include "records/volumes.h"
+#include "records/cluster/etcd.h"
+#include "records/cluster/history.h"
+#include "records/cluster/machines.h"
+#include "records/cluster/repairs.h"
+#include "records/cluster/rolls.h"
+#include "records/cluster/settings.h"
+#include "records/cluster/swarm.h"
+#include "records/data/data_jobs.h"
+#include "records/data/disks.h"
+#include "records/data/volumes.h"
+#include "records/storage/record.h"
 
 namespace terrace::inline records {
 
 // etcd
-struct EtcdRecovery;  // in records/etcd_recovery.h
+struct EtcdRecovery;  // in records/cluster/etcd_recovery.h
 extern const Record<EtcdRecovery> kEtcdRecovery;
 extern const Record<Marker> kMarker;
 extern const Record<std::string> kInitialCluster;

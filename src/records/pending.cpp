@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "records/data_jobs.h"
-#include "records/fields.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
+#include "records/data/data_jobs.h"
+#include "records/storage/fields.h"
 
 namespace terrace::inline records {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "base/clock.h"
-#include "records/app_changes.h"
-#include "records/data_report.h"
-#include "records/runs.h"
+#include "records/apps/app_changes.h"
+#include "records/apps/runs.h"
+#include "records/data/data_report.h"
 
 namespace terrace::inline records {
 

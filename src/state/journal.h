@@ -1,6 +1,6 @@
 // The write-ahead log of an apply: what is about to be created, and what came of every change, as lines appended to a
 // file beside the state. Apply writes it, whoever opens a state reads what a killed run left of it. The format is
-// described in docs/decisions/0003-the-journal-file.md.
+// described in docs/internals/decisions/0003-the-journal-file.md.
 #pragma once
 
 #include <cstdint>

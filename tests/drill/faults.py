@@ -1,4 +1,4 @@
-"""What goes wrong. Each fault lasts as long as its context, and allows what docs/failures.md says under "Lost
+"""What goes wrong. Each fault lasts as long as its context, and allows what docs/operate/failures.md says under "Lost
 requests"."""
 
 import contextlib

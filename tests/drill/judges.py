@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 FAILING_FOR = 60  # and `status -check` must not be healthy
 WELL_FOR = 120  # and it must not be critical
-REPORT_TIMEOUT = 100  # after which `status` notices that the nodes cannot reach AWS (docs/health.md)
+REPORT_TIMEOUT = 100  # after which `status` notices that the nodes cannot reach AWS (docs/reference/health.md)
 
 
 @dataclasses.dataclass(frozen=True)

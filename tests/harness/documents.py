@@ -3,9 +3,9 @@
 A block fenced as `sh` holds commands and comments. A block fenced as `console` holds `$ ` commands, each followed by
 its output. Other languages are not commands. A test claims blocks by their heading, and must then run each of them:
 
-    @documents.runs("docs/operations.md", "Renew nodes", ("Upgrade etcd", 1))
+    @documents.runs("docs/operate/operations.md", "Renew nodes", ("Upgrade etcd", 1))
     def test_renewal(self):
-        shell = documents.Shell("docs/operations.md", directory, environment, placeholders={"ID": instance})
+        shell = documents.Shell("docs/operate/operations.md", directory, environment, placeholders={"ID": instance})
         shell.run("Renew nodes", answers={"Enter a value:": "yes"})
         shell.run("Upgrade etcd", 1)
 
@@ -88,6 +88,12 @@ def commands(page: str, claim: Claim) -> list[Block]:
     if not found:
         raise AssertionError(f"{page} has no command block for {claim!r}")
     return found
+
+
+def help_texts() -> dict[str, str]:
+    """Returns each command's help, by its name. acceptance/reference keeps the page in step with the program."""
+    page = (ROOT / "docs/reference/commands.md").read_text()
+    return dict(re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", page, re.M))
 
 
 def claimed() -> set[Block]:

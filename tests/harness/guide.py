@@ -1,4 +1,5 @@
-"""Types docs/getting-started.md and the way back of docs/moving-in.md, in a new account, with the printed policy."""
+"""Types docs/start/getting-started.md and the way back of docs/start/moving-in.md, in a new account,
+with the printed policy."""
 
 import concurrent.futures
 import json
@@ -21,7 +22,7 @@ from emulator.postgres_server import postgres_programs
 from polling import until
 from postgres_case import NOBODY
 
-PAGE, DOMAIN = "docs/getting-started.md", "apps.example.com"
+PAGE, DOMAIN = "docs/start/getting-started.md", "apps.example.com"
 ANSWERS = {"Enter a value: $": "yes", r"Zone \[new\]: $": "", r"Email address .*\[none\]: $": ""}
 DOCKERFILE = """FROM scratch
 COPY root /
@@ -110,9 +111,9 @@ class GuideCase(lab.LabCase):
         functions = PRELUDE.format(keys=keys, lab=self.account.directory)
         return documents.Shell(PAGE, home, environment, prefix=prefix, functions=functions)
 
-    @documents.runs("docs/moving-in.md", "Move an application here")
+    @documents.runs("docs/start/moving-in.md", "Move an application here")
     @documents.runs(
-        "docs/getting-started.md",
+        "docs/start/getting-started.md",
         "4. The cluster and the site",
         "5. Your data",
         "6. See it run",
@@ -141,7 +142,7 @@ class GuideCase(lab.LabCase):
         self.start_sshd(home / "tools", home / "harbor/keys/harbor.pem.pub")
         self.assertRegex(shell.run("6. See it run"), r"(?m)^Healthy\.")
         shell.run("Before production")
-        shell.page = "docs/moving-in.md"
+        shell.page = "docs/start/moving-in.md"
         shell.run("Move an application here", timeout=1200)
         self.assertEqual((home / "harbor/uploads-back/logo").read_text(), "a copied file\n")
         shell.page = PAGE

@@ -294,7 +294,7 @@ class BadDays(BackupCase):
         self.assert_has(stored)
         self.terrace("apps", "backup", "-check", "shop", expect=1)
         self.assertEqual(self.problems()["backup_damaged"]["severity"], "warning")
-        for folder in "backups", "restic":  # as docs/backups.md says
+        for folder in "backups", "restic":  # as docs/guides/backups.md says
             self.aws("s3", "mv", "--recursive", f"s3://{BUCKET}/{folder}/shop/", f"s3://{BUCKET}/old/{folder}/shop/")
         self.back_up()
         self.terrace("apps", "backup", "-check", "shop")
@@ -578,7 +578,7 @@ class LostRegion(DatabaseCase):
         self.back_up()
 
     def read_by_hand(self, kept: pathlib.Path, backup: str) -> None:
-        """Follows docs/backups.md."""
+        """Follows docs/guides/backups.md."""
         script = f"""set -e
             export RESTIC_PASSWORD=$(openssl cms -decrypt -inform PEM -in bucket/passwords/shop/*/*.pem \\
                 -inkey certs/rootCA-key.pem -passin env:TERRACE_CA_PASSPHRASE)

@@ -27,9 +27,9 @@ class Operator(lab.LabCase):
     def setUp(self) -> None:
         self.lab = swarm.Swarm("-size=1", "-workers=1")
         self.addCleanup(self.lab.close)
-        self.shell = shell_in(self.lab, "docs/operations.md")
+        self.shell = shell_in(self.lab, "docs/operate/operations.md")
 
-    @documents.runs("docs/operations.md", "A quorum is lost")
+    @documents.runs("docs/operate/operations.md", "A quorum is lost")
     def test_a_quorum_is_lost(self) -> None:
         self.lab.etcdctl("put", "kept", "before")
         self.lab.run("exec", "terrace", "etcd", "backup")
@@ -42,7 +42,7 @@ class Operator(lab.LabCase):
         self.lab.until_well(1, seconds=180)
         self.assertEqual(self.lab.etcdctl("get", "--print-value-only", "kept"), "before\n")
 
-    @documents.runs("docs/operations.md", "Renew nodes")
+    @documents.runs("docs/operate/operations.md", "Renew nodes")
     def test_renew_nodes(self) -> None:
         directory = pathlib.Path(self.lab.run("exec", "pwd").strip())
         worker = self.lab.nodes("worker")["worker-1"]

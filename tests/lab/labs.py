@@ -1,4 +1,4 @@
-"""All that docs/node-design.md says a cluster survives, in the lab, with real etcd and a client that never pauses. Each case
+"""All that docs/internals/node-design.md says a cluster survives, in the lab, with real etcd and a client that never pauses. Each case
 prints how long the recovery took.
 
 A time is from the fault to the first write that is acknowledged again (for cases that lose the quorum or the leader), and to the

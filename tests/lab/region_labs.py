@@ -1,4 +1,4 @@
-"""The steps for a lost region in docs/backups.md, with the application of the guide, which is built from source."""
+"""The steps for a lost region in docs/guides/backups.md, with the application of the guide, built from source."""
 
 import pathlib
 import tempfile

@@ -1,5 +1,5 @@
-"""The faults that the swarm survives according to docs/swarm-design.md, in the lab. The nodes run real Docker Engines,
-and a client on each worker sends requests to an application all the time. 
+"""The faults that the swarm survives according to docs/internals/swarm-design.md, in the lab.
+The nodes run real Docker Engines, and a client on each worker sends requests to an application all the time.
 
 A reported time lasts from the fault until all nodes are in one swarm again, each in its role, and the application
 responds on each worker."""

@@ -18,7 +18,7 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(sources_with(r"[.>]dump\((?![^;]*error_handler_t::replace)"), set())
 
     def test_only_records_write_conditionally(self) -> None:
-        self.assertEqual(sources_with(r"[.>]put_if_(match|absent)\("), {"records/record.cpp"})
+        self.assertEqual(sources_with(r"[.>]put_if_(match|absent)\("), {"records/storage/record.cpp"})
 
     def test_only_the_layer_app_reads_the_json_of_a_version(self) -> None:
         readers = sources_with(r"\b(composition_?|running|next)(\.|->)(document|order)\b")

@@ -2,7 +2,7 @@
 """Recomputes the include edges between the folders of src/ and fails on one that points the wrong way.
 
 CMakeLists.txt says, with terrace_library, which folders the files of each folder may include; what those may include is allowed too.
-Inside app, node, cluster and cli, SUBFOLDERS gives the order. docs/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
+Inside records, app, node, cluster and cli, SUBFOLDERS gives the order. docs/internals/architecture.md draws the same layers. usage: layers.py SOURCE_DIRECTORY"""
 import pathlib
 import re
 import sys
@@ -11,6 +11,7 @@ import unittest
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 # From the bottom up: a sub-folder may include itself and those before it. "" stands for the files of the folder itself.
 SUBFOLDERS = {
+    "records": ["storage", "cluster", "apps", "data", ""],
     "app": ["", "compat", "versions", "registry", "volumes", "render", "admission", "backups"],
     "node": ["runtime", "boot", "etcd", "swarm", "repair", "health", "proxy", "database", "apps/tasks", "apps/volumes",
              "apps/state", "apps/history", "apps/registry", "apps/output", "apps/runs", "apps/deploy",
@@ -38,7 +39,7 @@ def subfolder_violation(path, target):
     if order is None:
         return None
     if own not in order or other not in order:
-        return f'src/{path} includes "{target}": add the new sub-folder to SUBFOLDERS and docs/architecture.md'
+        return f'src/{path} includes "{target}": add the new sub-folder to SUBFOLDERS and docs/internals/architecture.md'
     if order.index(other) > order.index(own):
         return f'src/{path} includes "{target}", which is in a sub-folder above its own'
     if own == "worker" and other.startswith("apps") and other != "apps/tasks":
@@ -58,11 +59,11 @@ def drawn(page, allowed):
     for folder in sorted(allowed):
         below = list(allowed) if shown.get(folder) == ["all of these"] else shown.get(folder, [])
         if (folder not in shown and allowed[folder]) or not set(below) <= set(allowed):
-            yield f"docs/architecture.md does not show the layer {folder} as CMakeLists.txt has it"
+            yield f"docs/internals/architecture.md does not show the layer {folder} as CMakeLists.txt has it"
         elif any(folder in reachable(below, allowed) for below in allowed[folder]):
             yield f"CMakeLists.txt: {folder} stands on itself"
         elif set().union(*(reachable(one, allowed) for one in below)) | {folder} != reachable(folder, allowed):
-            yield f"docs/architecture.md: {folder} stands on {', '.join(allowed[folder])}"
+            yield f"docs/internals/architecture.md: {folder} stands on {', '.join(allowed[folder])}"
 
 
 def reachable(folder, allowed):
@@ -87,7 +88,7 @@ def violations(files, allowed):
             if "/" not in target:
                 found.append(f'src/{path} includes "{target}": name it from src/, as "folder/file.h"')
             elif folder not in allowed:
-                found.append(f"src/{path}: the folder {folder} is in no layer; add it to CMakeLists.txt and docs/architecture.md")
+                found.append(f"src/{path}: the folder {folder} is in no layer; add it to CMakeLists.txt and docs/internals/architecture.md")
             elif into not in reachable(folder, allowed):
                 found.append(f'src/{path} includes "{target}", but {folder} may not look at {into}')
             elif folder != "node" and target.startswith("node/apps/"):
@@ -151,7 +152,7 @@ def main():
     root, allowed = source / "src", layers((source / "CMakeLists.txt").read_text())
     files = {str(p.relative_to(root)): p.read_text() for p in root.rglob("*") if p.suffix in (".h", ".cpp")}
     result = unittest.TextTestRunner(stream=sys.stdout).run(unittest.defaultTestLoader.loadTestsFromTestCase(SelfTest))
-    found = violations(files, allowed) + list(drawn((source / "docs/architecture.md").read_text(), allowed))
+    found = violations(files, allowed) + list(drawn((source / "docs/internals/architecture.md").read_text(), allowed))
     found += [f"CMakeLists.txt: the agent links {name}" for name in sorted(reachable("node", allowed) & NOT_IN_AGENT)]
     print("\n".join(found) if found else f"{len(files)} files keep to the layers")
     sys.exit(1 if found or not files or not result.wasSuccessful() else 0)

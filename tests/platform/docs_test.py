@@ -1,11 +1,11 @@
 """The documents name what is there: commands and options that terrace has, files and headings that exist, and all that the agent tells and takes.
-docs/commands.md stands for the program here: acceptance/reference compares the two."""
+docs/reference/commands.md stands for the program here: acceptance/reference compares the two."""
 import pathlib
 import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMANDS = ROOT / "docs" / "commands.md"
+COMMANDS = ROOT / "docs/reference/commands.md"
 DOCUMENTS = [path for path in (*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md")), ROOT / "tests/README.md", *sorted((ROOT / "platform").rglob("*.md")))
              if path != COMMANDS]
 
@@ -71,7 +71,7 @@ class DocsTest(unittest.TestCase):
                             self.assertIn(heading, headings(page))
 
     def test_the_agents_page_has_every_metric_and_setting(self):
-        page = (ROOT / "docs/node.md").read_text()
+        page = (ROOT / "docs/internals/node.md").read_text()
         sources = {path.name: path.read_text() for path in (ROOT / "src/node").rglob("*.cpp")}
         metrics = re.findall(r'\b(?:gauge|counter)\("(\w+)"', "".join(sources.values()))
         [keys] = re.findall(r"kKeys\[\] = \{(.*?)\}", sources["settings.cpp"], re.DOTALL)

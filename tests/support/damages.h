@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "records/record.h"
+#include "records/storage/record.h"
 
 namespace terrace::test {
 

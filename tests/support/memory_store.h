@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/clock.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::test {
 

@@ -10,7 +10,7 @@
 #include "app/volumes/copies.h"
 #include "base/random.h"
 #include "compose/files.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::inline app {
 

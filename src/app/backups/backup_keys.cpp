@@ -6,7 +6,7 @@
 #include "aws/to_error.h"
 #include "base/encoding.h"
 #include "compose/files.h"
-#include "records/backups.h"
+#include "records/data/backups.h"
 
 namespace terrace::inline app {
 

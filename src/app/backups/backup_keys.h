@@ -8,8 +8,8 @@
 #include "aws/client.h"
 #include "base/random.h"
 #include "pki/certificate.h"
-#include "records/record.h"
-#include "records/store.h"
+#include "records/storage/record.h"
+#include "records/storage/store.h"
 
 namespace terrace::inline app {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "records/backups.h"
+#include "records/data/backups.h"
 
 namespace terrace::inline app {
 

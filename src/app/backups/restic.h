@@ -4,7 +4,7 @@
 #include <string>
 
 #include "aws/client.h"
-#include "records/settings.h"
+#include "records/cluster/settings.h"
 
 namespace terrace::inline app {
 

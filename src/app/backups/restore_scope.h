@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::inline app {
 

@@ -8,7 +8,7 @@
 
 #include "app/volumes/users.h"
 #include "base/result.h"
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::inline app {
 

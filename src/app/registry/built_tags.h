@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/clock.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

@@ -11,7 +11,7 @@
 #include "app/composition.h"
 #include "compose/files.h"
 #include "docker/labels.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

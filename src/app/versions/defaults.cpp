@@ -111,9 +111,9 @@ void drop_time_zone_mounts(Json& service) {
 // Docker restarts a server's task whatever its exit code. The leader could only replace all replicas.
 void set_restart(const AppService& typed, bool may_end, Json& service) {
   if (typed.is_idle() || typed.is_job()) return;
-  const bool is_public = typed.labels.contains(compose::kHttpsLabel);
   const bool has_checked_replicas = has_health_check(service) && (typed.replicas > 1 || typed.is_global());
-  if (is_public || (has_checked_replicas && typed.restart != RestartCondition::kNone && typed.max_attempts == 0)) {
+  if (typed.is_public() ||
+      (has_checked_replicas && typed.restart != RestartCondition::kNone && typed.max_attempts == 0)) {
     Json& policy = service["deploy"]["restart_policy"];
     policy["condition"] = "any";
     policy.erase("max_attempts");

@@ -9,7 +9,7 @@
 
 #include "app/compat/compose.h"
 #include "compose/project.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

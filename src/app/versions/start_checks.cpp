@@ -11,7 +11,6 @@ namespace terrace::inline app {
 namespace {
 
 constexpr std::chrono::seconds kStartInterval{1};
-constexpr const char* kUsualInterval = "30s";  // Docker's default
 constexpr const char* kYear = "8760h";
 
 Duration time_in(const std::string& text) {
@@ -42,7 +41,8 @@ bool needs_start_check(const Composition& composition, const std::string& name, 
 void add_start_check(const AppService& typed, const ImageCheck& image, nlohmann::json& service) {
   const nlohmann::json stated = object_at(service, "healthcheck");
   if (!image.exists && !stated.contains("test")) return add_probe(typed, service);
-  const std::string of_image = image.interval_ms == 0 ? kUsualInterval : std::to_string(image.interval_ms) + "ms";
+  const std::string of_image =
+      image.interval_ms == 0 ? std::to_string(kUsualCheckTime.count()) + "s" : std::to_string(image.interval_ms) + "ms";
   const std::string interval = stated.value("interval", of_image);
   if (time_in(interval) <= kStartInterval) return;
   nlohmann::json& check = service["healthcheck"];
@@ -66,7 +66,7 @@ ImageCheck image_check_in(const nlohmann::json& settings) {
   const Duration stated = std::chrono::nanoseconds(number_at(check, "Interval"));
   const Duration period = std::chrono::nanoseconds(number_at(check, "StartPeriod"));
   return {!test.empty() && test[0] != "NONE", number_at(check, "Interval") / kNanosecondsInMs,
-          period >= (stated == Duration{0} ? time_in(kUsualInterval) : stated), number_at(check, "StartInterval") > 0};
+          period >= (stated == Duration{0} ? kUsualCheckTime : stated), number_at(check, "StartInterval") > 0};
 }
 
 }  // namespace terrace::inline app

@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/composition.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "app/volumes/users.h"
-#include "records/backups.h"
-#include "records/volumes.h"
+#include "records/data/backups.h"
+#include "records/data/volumes.h"
 
 namespace terrace::inline app {
 

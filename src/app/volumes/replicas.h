@@ -9,7 +9,7 @@
 #include "app/volumes/users.h"
 #include "base/result.h"
 #include "compose/source.h"
-#include "records/volumes.h"
+#include "records/data/volumes.h"
 
 namespace terrace::inline app {
 

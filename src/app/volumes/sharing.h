@@ -6,7 +6,7 @@
 
 #include "app/volumes/storage.h"
 #include "base/result.h"
-#include "records/data_report.h"
+#include "records/data/data_report.h"
 
 namespace terrace::inline app {
 

@@ -9,7 +9,7 @@
 
 #include "app/composition.h"
 #include "docker/docker_view.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::inline app {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/terminal.h"
-#include "records/run_output.h"
+#include "records/apps/run_output.h"
 
 namespace terrace::cli {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "records/history.h"
-#include "records/load_history.h"
+#include "records/apps/load_history.h"
+#include "records/cluster/history.h"
 
 namespace terrace::cli {
 

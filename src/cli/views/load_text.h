@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "records/load_history.h"
+#include "records/apps/load_history.h"
 
 namespace terrace::cli {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "records/machines.h"
+#include "records/cluster/machines.h"
 
 namespace terrace::cli {
 

@@ -1,5 +1,5 @@
 // The resources on which a printed policy allows each action: the cluster's own, by their names or by the tag Cluster.
-// The Sid of every other statement begins with "Any", and docs/security.md gives its reason.
+// The Sid of every other statement begins with "Any", and docs/operate/security.md gives its reason.
 #pragma once
 
 #include <set>

@@ -250,8 +250,9 @@ Result<AppReport> Apps::report_of(const AppsReport& all, const std::string& app,
   if (!desired.ok() && desired.error().code != Error::kDenied) return Failure{desired.error()};
   if (has_request_ || !desired.ok()) TRY(require_recent(all));
   if (!has_request_) return unknown_app(app);
-  return refuse(app + " has not been deployed yet",
-                "Its request is stored. " + (all.blocked.empty() ? "The swarm leader has not begun it." : all.blocked));
+  return refuse(
+      app + " has not been deployed yet",
+      "Its operation is stored. " + (all.blocked.empty() ? "The swarm leader has not begun it." : all.blocked));
 }
 
 bool Apps::is_recent(const AppsReport& report) const {
@@ -263,7 +264,7 @@ Status<> Apps::require_recent(const AppsReport& report) const {
   std::string detail = report.time.empty() ? "No manager has reported yet. "
                                            : fmt::format("No manager has reported since {}. ", report.time);
   for (const SwarmProblem& each : report.problems) detail += each.message + " ";
-  if (has_request_) detail += "Your request is saved, and runs when a manager is back. ";
+  if (has_request_) detail += "Your operation is saved, and runs when a manager is back. ";
   return fail_with(has_request_ ? Error::kTimeout : Error::kOther, "The swarm is not responding",
                    detail + "To see why, run \"terrace status\".");
 }
@@ -329,7 +330,7 @@ Result<std::string> Apps::send_change(const std::string& app, const Change& chan
     joined_note =
         !joined || joined->request != change.id
             ? ""
-            : fmt::format("This request joins {}, from {}, which has not ended. Both take effect or fail together.",
+            : fmt::format("This operation joins {}, from {}, which has not ended. Both take effect or fail together.",
                           earlier.title(), earlier.who);
     return {};
   }));
@@ -343,19 +344,20 @@ Status<> Apps::edit_changes(const std::string& app, const Edit& edit) {
   for (int i = 0; i < kAttempts; ++i) {
     StoredObject before;
     Result<AppChanges> read = read_changes(app, &before);
-    if (!read.ok() && i > 0) return Failure{with_doubt(read.error(), "The request may be stored, and would then run.")};
+    if (!read.ok() && i > 0)
+      return Failure{with_doubt(read.error(), "The operation may be stored, and would then run.")};
     const AppsReport all = TRY(report());
     AppChanges changes = as_reported(TRY(std::move(read)), find_app(all, app));
     TRY(edit(changes, all));
     const Status<> written = send_request(cluster, reporter, Leader::kSwarm, [&] {
-      return run("Sending the request", kDesiredApp.of(app).update(store(), before, changes));
+      return run("Sending the operation", kDesiredApp.of(app).update(store(), before, changes));
     });
     if (!written.ok() && written.error().code == Error::kConflict) continue;
     TRY(written);
     has_request_ = true;
     return {};
   }
-  return fail_with(Error::kConflict, "Failed to send the request",
+  return fail_with(Error::kConflict, "Failed to send the operation",
                    app + " is being changed by someone else. Try again.");
 }
 

@@ -97,7 +97,7 @@ class Apps {
   template <typename T>
   Status<> send(const Record<T>& record, T request) {
     TRY(send_request(cluster, reporter, Leader::kSwarm,
-                     [&] { return run("Sending the request", record.write(store(), std::move(request))); }));
+                     [&] { return run("Sending the operation", record.write(store(), std::move(request))); }));
     has_request_ = true;
     return {};
   }

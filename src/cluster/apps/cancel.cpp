@@ -14,7 +14,7 @@ namespace {
 
 // These two take a denial for an empty result: a deploy role sees only its own, and a reader no commands.
 Result<std::vector<std::string>> visible_keys(const Apps& apps, const std::string& prefix) {
-  Result<std::vector<std::string>> keys = apps.run("Listing the requests", apps.store().list_keys(prefix));
+  Result<std::vector<std::string>> keys = apps.run("Listing the operations", apps.store().list_keys(prefix));
   if (!keys.ok() && keys.error().code == Error::kDenied) return std::vector<std::string>();
   return keys;
 }
@@ -116,7 +116,7 @@ Result<std::optional<std::string>> outcome_of(Apps& apps, const AppsReport& repo
     if (dropped->refusal.empty()) return Outcome(dropped->cancelled_by);
     return too_late(request, "The swarm leader has refused it. " + dropped->refusal);
   }
-  if (changes.accepted.request != id) return too_late(request, "A later request has taken its place. " + history);
+  if (changes.accepted.request != id) return too_late(request, "A later operation has taken its place. " + history);
   if (app == nullptr ? changes.accepted.is_removed : app->request == id)
     return too_late(request, "It has ended. " + history);
   return Outcome();
@@ -132,7 +132,7 @@ Result<PendingRequest> ended_request(Apps& apps, const AppsReport& report, const
       as_reported(TRY(visible_value(apps, kDesiredApp.of(app))).value_or(AppChanges()), find_app(report, app));
   if (short_request_id(changes.accepted.request) == id) return pending_change(app, changes.accepted);
   if (!whole_id(changes, id).empty()) return PendingRequest{app, id, PendingRequest::kChange, "request"};
-  return refuse(fmt::format("{} has no request {}", app, id), "To list the requests, run \"terrace apps\".");
+  return refuse(fmt::format("{} has no operation {}", app, id), "To list the operations, run \"terrace apps\".");
 }
 
 Result<PendingRequest> only_request(Apps& apps, const AppsReport& report, const std::string& app,
@@ -141,12 +141,12 @@ Result<PendingRequest> only_request(Apps& apps, const AppsReport& report, const 
   if (requests.empty()) {
     TRY(apps.report_of(report, app));
     TRY(apps.require_recent(report));
-    return refuse(app + " has no request that waits or runs", "Nothing was changed.");
+    return refuse(app + " has no operation that waits or runs", "Nothing was changed.");
   }
   std::string list;
   for (const PendingRequest& each : requests)
     list += fmt::format("\n  {}   # {}, from {}", each.cancel_command(), each.title(), each.who);
-  return refuse(fmt::format("{} has {} requests", app, requests.size()), "Name the one to cancel:" + list);
+  return refuse(fmt::format("{} has {} operations", app, requests.size()), "Name the one to cancel:" + list);
 }
 
 }  // namespace
@@ -189,7 +189,7 @@ Result<std::string> await_cancel(Apps& apps, const PendingRequest& request, Dura
       "The cancellation continues in the cluster. To see its progress, run \"terrace apps status {}\".", request.app);
   const WaitOptions options{.interval = std::chrono::milliseconds(500),
                             .timeout = timeout,
-                            .timed_out = {Error::kTimeout, "The request has not stopped yet"}};
+                            .timed_out = {Error::kTimeout, "The operation has not stopped yet"}};
   std::string who;
   bool was_listed = false;
   WaitNotes notes;

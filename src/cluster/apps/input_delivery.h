@@ -6,8 +6,8 @@
 #include <string>
 #include "cluster/apps/apps.h"
 #include "cluster/apps/leader_answer.h"
-#include "records/run_input.h"
-#include "records/runs.h"
+#include "records/apps/run_input.h"
+#include "records/apps/runs.h"
 
 namespace terrace::cluster {
 

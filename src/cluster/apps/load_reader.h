@@ -4,7 +4,7 @@
 #include <map>
 
 #include "cluster/cluster.h"
-#include "records/load_history.h"
+#include "records/apps/load_history.h"
 
 namespace terrace::cluster {
 

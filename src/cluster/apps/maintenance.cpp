@@ -36,7 +36,7 @@ Result<std::string> set_maintenance(Apps& apps, const std::string& app, bool is_
   TRY(apps.edit_changes(app, [&](AppChanges& changes, const AppsReport&) -> Status<> {
     DesiredApp& desired = changes.accepted;
     if (desired.request.empty() || desired.is_removed)
-      return refuse(app + " has no request that could keep the maintenance", "Deploy it again.");
+      return refuse(app + " has no operation that could keep the maintenance", "Deploy it again.");
     desired.maintenance = Maintenance{is_on, page, change};
     return {};
   }));

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 #include <vector>
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::cluster {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include "cluster/apps/apps.h"
 #include "cluster/apps/leader_answer.h"
-#include "records/run_output.h"
-#include "records/runs.h"
+#include "records/apps/run_output.h"
+#include "records/apps/runs.h"
 
 namespace terrace::cluster {
 

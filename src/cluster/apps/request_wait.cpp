@@ -74,7 +74,7 @@ class RequestWait {
                                     : report.blocked;
     if (!blocked.empty() && elapsed >= kReportGracePeriod)
       return fail_with(Error::kTimeout, fmt::format("The swarm leader can't change {} now", app_),
-                       blocked + " Your request is saved, and runs after that.");
+                       blocked + " Your operation is saved, and runs after that.");
     const std::string cause = follow_queue(report);
     apps_.reporter.progress(
         waiting_.empty() && !cause.empty() ? cause : "Waiting for " + (waiting_.empty() ? "the swarm" : waiting_));
@@ -95,8 +95,8 @@ class RequestWait {
   Status<> follow_changes(const AppChanges& changes) {
     if (changes.find_waiting(request_) != nullptr || changes.accepted.request == request_) return {};
     if (const DroppedChange* dropped = changes.find_dropped(request_)) {
-      if (!dropped->refusal.empty()) return refuse("The swarm leader has refused this request", dropped->refusal);
-      return fail_with(Error::kConflict, "This request was cancelled by " + dropped->cancelled_by,
+      if (!dropped->refusal.empty()) return refuse("The swarm leader has refused this operation", dropped->refusal);
+      return fail_with(Error::kConflict, "This operation was cancelled by " + dropped->cancelled_by,
                        "It has not changed " + app_ + ".");
     }
     const DesiredApp expected = changes.expected();
@@ -106,13 +106,13 @@ class RequestWait {
       request_ = each->request;
       const PendingRequest later = pending_change(app_, *each);
       say_once(request_,
-               fmt::format("{} has added {} to this request. Both take effect together.", later.who, later.title()));
+               fmt::format("{} has added {} to this operation. Both take effect together.", later.who, later.title()));
       return {};
     }
-    return fail_with(
-        Error::kConflict,
-        fmt::format("This request was superseded by {}, from {}", pending_change(app_, expected).title(), expected.who),
-        fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
+    return fail_with(Error::kConflict,
+                     fmt::format("This operation was superseded by {}, from {}", pending_change(app_, expected).title(),
+                                 expected.who),
+                     fmt::format("To see its progress, run \"terrace apps status {}\".", app_));
   }
 
   // Reports the requests that this one waits for. Returns its state.

@@ -7,7 +7,7 @@
 #include "cluster/data_requests.h"
 #include "cluster/wait.h"
 #include "docker/task_input.h"
-#include "records/run_input.h"
+#include "records/apps/run_input.h"
 
 namespace terrace::cluster {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 #include "cluster/apps/output_delivery.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::cluster {
 

@@ -4,7 +4,7 @@
 
 #include "base/age.h"
 #include "cluster/parameters.h"
-#include "records/messages.h"
+#include "records/apps/messages.h"
 
 namespace terrace::cluster {
 

@@ -5,7 +5,7 @@
 #include "cluster/consent.h"
 #include "cluster/edits/data_holders.h"
 #include "cluster/edits/disk_removal.h"
-#include "records/repairs.h"
+#include "records/cluster/repairs.h"
 
 namespace terrace::cluster {
 

@@ -10,7 +10,7 @@
 
 #include "cluster/groups.h"
 #include "plan/plan.h"
-#include "records/machines.h"
+#include "records/cluster/machines.h"
 
 namespace terrace::cluster {
 

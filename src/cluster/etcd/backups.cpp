@@ -99,7 +99,7 @@ Result<std::string> take_snapshot(const Cluster& cluster, Reporter& reporter) {
   const WaitOptions wait{
       .timeout = kSnapshotTimeout,
       .timed_out = {Error::kTimeout, action + " failed",
-                    "No node has responded in two minutes: etcd may have no leader. The request is saved and runs "
+                    "No node has responded in two minutes: etcd may have no leader. The operation is saved and runs "
                     "when etcd has a leader."}};
   TRY(wait_until(cluster.loop, reporter, wait, [&]() -> Result<Poll> {
     const Result<ClusterReport> report = read_etcd_report(cluster);

@@ -9,7 +9,7 @@
 #include "cluster/cluster.h"
 #include "diag/diagnostic.h"
 #include "node/etcd/versions.h"
-#include "records/etcd.h"
+#include "records/cluster/etcd.h"
 
 namespace terrace::cluster {
 

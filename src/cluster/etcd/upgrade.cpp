@@ -243,7 +243,7 @@ class EtcdUpgrade {
   }
 
   Status<> delete_request() const {
-    return in_step("Deleting the request for the upgrade",
+    return in_step("Deleting the operation for the upgrade",
                    cluster_.loop.run(cluster_.bucket->erase(kUpgradeRequest.key)));
   }
 

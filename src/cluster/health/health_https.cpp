@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "compose/https_label.h"
-#include "records/settings.h"
+#include "records/cluster/settings.h"
 
 namespace terrace::cluster {
 

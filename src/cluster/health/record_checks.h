@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cluster/health/health_facts.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::cluster {
 

@@ -5,11 +5,11 @@
 
 #include "cluster/nodes/roll_step.h"
 #include "records/apps_report.h"
-#include "records/disks.h"
+#include "records/data/disks.h"
 
 namespace terrace::cluster {
 
-// A copy of more busy data stops its service for longer than a handover. See docs/performance.md.
+// A copy of more busy data stops its service for longer than a handover. See docs/reference/performance.md.
 inline constexpr uint64_t kMaxCopiedBytes = uint64_t{512} << 20U;
 
 // All members are by instance.

@@ -3,8 +3,8 @@
 
 #include "cluster/nodes/roll_step.h"
 #include "records/apps_report.h"
-#include "records/disks.h"
-#include "records/rolls.h"
+#include "records/cluster/rolls.h"
+#include "records/data/disks.h"
 
 namespace terrace::cluster {
 

@@ -9,7 +9,7 @@
 
 #include "aws/provider/backend.h"
 #include "cluster/groups.h"
-#include "records/rolls.h"
+#include "records/cluster/rolls.h"
 
 namespace terrace::cluster {
 

@@ -22,7 +22,7 @@ Result<UpdateReport> request_update(Directory& directory, const UpdateRequest& r
   const Cluster& cluster = directory.cluster();
   const std::string unconfirmed = request.hold ? "The hold is not confirmed" : "The resumption is not confirmed";
   TRY(send_request(cluster, directory.reporter, Leader::kEtcd, [&] { return cluster.write(kUpdateRequest, request); }));
-  const std::string stored = "The request is stored, and takes effect when a leader of etcd reads it.";
+  const std::string stored = "The operation is stored, and takes effect when a leader of etcd reads it.";
   const WaitOptions wait{
       .timeout = timeout,
       .timed_out = {Error::kTimeout, unconfirmed,
@@ -35,7 +35,7 @@ Result<UpdateReport> request_update(Directory& directory, const UpdateRequest& r
     if (report && report->request == request.id) return Poll::kDone;
     if (TRY(cluster.read(kUpdateRequest)).value.value_or(UpdateRequest()).id != request.id)
       return fail_with(Error::kConflict, "Another operator has held or resumed the updates meanwhile",
-                       "The later request counts. Run \"terrace updates status\".");
+                       "The later operation counts. Run \"terrace updates status\".");
     return Poll::kWaiting;
   });
   directory.reporter.progress("");

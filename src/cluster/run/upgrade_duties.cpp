@@ -45,7 +45,8 @@ std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& b
       {!mentions(before, "stacks/etcd/", "disk_snapshot_minutes"),
        "Attach the policies of \"terrace permissions\" again."},
       {is_before_0_3,
-       "An empty argument or option is now an error, and more commands exit with 2 if their request is not confirmed. "
+       "An empty argument or option is now an error, and more commands exit with 2 if their operation is not "
+       "confirmed. "
        "Check your scripts."},
       {is_before_0_3 && is_set("protect_data"),
        "With -auto-approve, more commands need -allow-data-loss to delete data. Check your scripts."},

@@ -8,7 +8,7 @@
 #include "app/backups/backup_keys.h"
 #include "base/json_fields.h"
 #include "pki/encryption.h"
-#include "records/backups.h"
+#include "records/data/backups.h"
 
 namespace terrace::cluster {
 

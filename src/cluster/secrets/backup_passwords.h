@@ -8,7 +8,7 @@
 
 #include "cluster/cluster_directory.h"
 #include "pki/certificate.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::cluster {
 

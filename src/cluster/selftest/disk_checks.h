@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cluster/selftest/selftest_steps.h"
-#include "records/disks.h"
+#include "records/data/disks.h"
 
 namespace terrace::cluster {
 

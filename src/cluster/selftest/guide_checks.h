@@ -1,4 +1,5 @@
-// The checks of `terrace selftest` that do with an application what docs/getting-started.md does, by its commands.
+// The checks of `terrace selftest` that do with an application what docs/start/getting-started.md does, by its
+// commands.
 #pragma once
 
 #include <optional>

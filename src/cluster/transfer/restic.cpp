@@ -17,8 +17,8 @@
 #include "base/text.h"
 #include "cluster/apps/data/backups.h"
 #include "cluster/transfer/credentials_endpoint.h"
-#include "records/bucket_store.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::cluster {
 

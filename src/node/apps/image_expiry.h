@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "docker/docker_view.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include "node/apps/request_logs.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/logs.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

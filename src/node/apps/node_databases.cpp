@@ -9,7 +9,7 @@
 #include "base/json_fields.h"
 #include "node/database/database_url.h"
 #include "node/database/login_sql.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::node {
 

@@ -7,8 +7,8 @@
 #include "node/database/postgres.h"
 #include "node/runtime/activity.h"
 #include "node/runtime/settings.h"
-#include "records/bucket_store.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -6,9 +6,9 @@
 #include <fmt/ranges.h>
 
 #include "node/apps/tasks/volume_lock.h"
+#include "records/apps/messages.h"
+#include "records/apps/run_input.h"
 #include "records/catalog.h"
-#include "records/messages.h"
-#include "records/run_input.h"
 
 namespace terrace::node {
 

@@ -12,7 +12,7 @@
 #include "node/apps/tasks/tickets.h"
 #include "node/proxy/proxy.h"
 #include "node/swarm/swarm_documents.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

@@ -9,7 +9,7 @@
 #include "base/random.h"
 #include "node/apps/tasks/tasks.h"
 #include "node/etcd/etcd_client.h"
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -13,7 +13,7 @@
 #include "node/boot/ignition.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -15,8 +15,8 @@
 #include "node/boot/vital_units.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/supervisor.h"
-#include "records/bucket_store.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

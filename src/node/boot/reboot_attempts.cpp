@@ -7,7 +7,7 @@
 
 #include "base/age.h"
 #include "node/runtime/settings.h"
-#include "records/fields.h"
+#include "records/storage/fields.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file_system.h"
-#include "records/document.h"
+#include "records/storage/document.h"
 
 namespace terrace::node {
 

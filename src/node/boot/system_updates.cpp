@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "base/try.h"
-#include "records/bad_versions.h"
+#include "records/cluster/bad_versions.h"
 
 namespace terrace::node {
 

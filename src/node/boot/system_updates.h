@@ -11,7 +11,7 @@
 #include "node/boot/reboot_attempts.h"
 #include "node/boot/updater_watch.h"
 #include "node/boot/updaters.h"
-#include "records/updates.h"
+#include "records/cluster/updates.h"
 
 namespace terrace::node {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/processes.h"
-#include "records/updates.h"
+#include "records/cluster/updates.h"
 
 namespace terrace::node {
 

@@ -9,7 +9,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "base/try.h"
-#include "records/updates.h"
+#include "records/cluster/updates.h"
 
 namespace terrace::node {
 

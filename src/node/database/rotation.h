@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "records/apps/databases.h"
 #include "records/apps_report.h"
-#include "records/databases.h"
 
 namespace terrace::node {
 

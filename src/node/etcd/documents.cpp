@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "records/fields.h"
+#include "records/storage/fields.h"
 
 namespace terrace::node {
 

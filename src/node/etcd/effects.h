@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "node/etcd/membership.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

@@ -10,7 +10,7 @@
 #include "node/etcd/effects.h"
 #include "node/runtime/settings.h"
 #include "node/runtime/supervisor.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

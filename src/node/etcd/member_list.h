@@ -7,7 +7,7 @@
 #include "base/loop.h"
 #include "base/random.h"
 #include "node/etcd/etcd_client.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

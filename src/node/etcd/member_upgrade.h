@@ -8,7 +8,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

@@ -222,7 +222,8 @@ class Decision {
     if (from_nothing) {
       if (const Report* report = formed_before())
         return report->instance +
-               " had data of a cluster, but the marker etcd/cluster.json is missing (docs/node.md, A lost marker)";
+               " had data of a cluster, but the marker etcd/cluster.json is missing (docs/internals/node.md, A lost "
+               "marker)";
     }
     int staying = 0;
     Duration patience{0};

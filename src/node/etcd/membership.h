@@ -1,6 +1,6 @@
 // What a node knows of its etcd cluster, and the one next step that follows from it: the decision table of
-// docs/node-design.md as a pure function. The agent and the simulation of it include this; nothing here waits, reads or
-// writes.
+// docs/internals/node-design.md as a pure function. The agent and the simulation of it include this; nothing here
+// waits, reads or writes.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 #include "base/clock.h"
 #include "node/runtime/reason.h"
-#include "records/etcd.h"
-#include "records/etcd_recovery.h"
+#include "records/cluster/etcd.h"
+#include "records/cluster/etcd_recovery.h"
 
 namespace terrace::node {
 

@@ -11,7 +11,7 @@
 #include "base/try.h"
 #include "node/runtime/background_task.h"
 #include "node/runtime/warn_once.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

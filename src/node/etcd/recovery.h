@@ -1,5 +1,5 @@
 // Decides whether a node may restore a snapshot without an operator, and keeps the record that this rests on. It may
-// once EC2 has shown that every instance with etcd's data is terminated. docs/node-design.md has the reasons.
+// once EC2 has shown that every instance with etcd's data is terminated. docs/internals/node-design.md has the reasons.
 #pragma once
 
 #include <functional>

@@ -10,7 +10,7 @@
 
 #include "base/loop.h"
 #include "node/etcd/etcd_client.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

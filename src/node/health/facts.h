@@ -9,7 +9,7 @@
 
 #include "node/health/groups.h"
 #include "records/catalog.h"
-#include "records/etcd_recovery.h"
+#include "records/cluster/etcd_recovery.h"
 
 namespace terrace::node {
 

@@ -188,7 +188,7 @@ void add_blocking_requests(const AppsReport& report, int64_t now_s, std::vector<
       problems.push_back({Level::kWarning,
                           HealthArea::kApplications,
                           "app_blocked",
-                          fmt::format("Requests of {} wait for {}", waiting.app, first->title()),
+                          fmt::format("Operations of {} wait for {}", waiting.app, first->title()),
                           fmt::format("It is from {}, and has kept {} waiting for {}. {}.{}", first->who,
                                       waiting.title(), age_text(waiting.waits_since, now_s), state_text(report, *first),
                                       first->why_final.empty() ? "" : " " + first->why_final),

@@ -8,7 +8,7 @@
 #include "base/age.h"
 #include "base/text.h"
 #include "node/repair/repair.h"
-#include "records/bad_versions.h"
+#include "records/cluster/bad_versions.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 
 #include "base/age.h"
 #include "node/health/health_nodes.h"
-#include "records/bad_versions.h"
+#include "records/cluster/bad_versions.h"
 
 namespace terrace::node {
 

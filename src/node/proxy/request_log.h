@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/https_label.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::node {
 

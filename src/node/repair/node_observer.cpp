@@ -16,7 +16,7 @@
 #include "node/swarm/machines.h"
 #include "node/swarm/swarm_documents.h"
 #include "records/catalog.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

@@ -1,5 +1,5 @@
-// Which failed node is replaced next, and why the others are not: the rules of docs/autorepair.md as a pure function.
-// The agent and its simulation both use it.
+// Which failed node is replaced next, and why the others are not: the rules of docs/operate/autorepair.md as a pure
+// function. The agent and its simulation both use it.
 #pragma once
 
 #include <map>
@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "node/etcd/membership.h"
-#include "records/disks.h"
-#include "records/repairs.h"
+#include "records/cluster/repairs.h"
+#include "records/data/disks.h"
 
 namespace terrace::node {
 

@@ -10,7 +10,7 @@
 #include "node/repair/volume_watch.h"
 #include "node/runtime/warn_once.h"
 #include "records/catalog.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "node/runtime/activity.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -1,5 +1,5 @@
 // How nodes that may not read the CA come by certificates: they put a request into the bucket, the leader's node signs
-// what comes from the cluster's own instances (docs/node.md, Certificates).
+// what comes from the cluster's own instances (docs/internals/node.md, Certificates).
 #pragma once
 
 #include <map>
@@ -10,8 +10,8 @@
 #include "node/runtime/certificates.h"
 #include "node/runtime/settings.h"
 #include "node/runtime/warn_once.h"
-#include "records/bucket_store.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 #include "base/task.h"
-#include "records/swarm.h"
+#include "records/cluster/swarm.h"
 
 namespace terrace::node {
 

@@ -15,8 +15,8 @@
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/settings.h"
 #include "node/swarm/swarm.h"
-#include "records/machines.h"
-#include "records/node_condition.h"
+#include "records/cluster/machines.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

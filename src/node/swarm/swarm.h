@@ -1,5 +1,5 @@
-// A node's view of the swarm, and the next step that follows from it: the table in docs/swarm-design.md as a pure
-// function, without any I/O. The agent and its simulation both use it.
+// A node's view of the swarm, and the next step that follows from it: the table in docs/internals/swarm-design.md as a
+// pure function, without any I/O. The agent and its simulation both use it.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "docker/labels.h"
 #include "node/runtime/reason.h"
-#include "records/swarm.h"
+#include "records/cluster/swarm.h"
 
 namespace terrace::node {
 

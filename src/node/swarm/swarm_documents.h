@@ -1,4 +1,4 @@
-// Where the swarm's documents (records/swarm.h) are, apart from the bucket.
+// Where the swarm's documents (records/cluster/swarm.h) are, apart from the bucket.
 #pragma once
 
 #include "node/swarm/swarm.h"

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "node/swarm/swarm_registry.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

@@ -4,7 +4,7 @@
 
 #include "base/age.h"
 #include "base/try.h"
-#include "records/fields.h"
+#include "records/storage/fields.h"
 
 namespace terrace::node {
 

@@ -10,7 +10,7 @@
 #include "base/file_system.h"
 #include "base/log.h"
 #include "node/updates/container_probes.h"
-#include "records/document.h"
+#include "records/storage/document.h"
 
 namespace terrace::node {
 

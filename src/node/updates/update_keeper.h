@@ -10,8 +10,8 @@
 
 #include "node/etcd/reboot_lock.h"
 #include "node/runtime/first_seen.h"
-#include "records/record.h"
-#include "records/updates.h"
+#include "records/cluster/updates.h"
+#include "records/storage/record.h"
 
 namespace terrace::node {
 

@@ -14,7 +14,7 @@
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
 #include "node/worker/task_finisher.h"
-#include "records/swarm.h"
+#include "records/cluster/swarm.h"
 
 namespace terrace::node {
 

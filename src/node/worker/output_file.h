@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include "records/run_output.h"
+#include "records/apps/run_output.h"
 
 namespace terrace::node {
 

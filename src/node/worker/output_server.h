@@ -9,7 +9,7 @@
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/http_server.h"
 #include "node/swarm/docker_engine.h"
-#include "records/run_output.h"
+#include "records/apps/run_output.h"
 
 namespace terrace::node {
 

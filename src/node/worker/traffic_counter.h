@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "node/apps/tasks/traffic.h"
 #include "node/swarm/docker_engine.h"
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -8,8 +8,8 @@ import unittest
 
 import documents
 
-README, GUIDE = "README.md", "docs/getting-started.md"
-PAGES = (README, GUIDE, "docs/applications.md", "docs/operations.md", "docs/moving-in.md")
+README, GUIDE = "README.md", "docs/start/getting-started.md"
+PAGES = (README, GUIDE, "docs/guides/applications.md", "docs/operate/operations.md", "docs/start/moving-in.md")
 # These build, test or install terrace itself, so no test can run them. The class Installation checks their text.
 # The README's first site is the guide's.
 NOT_RUN = {(README, "Try it"), (README, "A first site"), (README, "Install"), (GUIDE, "On a Mac")}

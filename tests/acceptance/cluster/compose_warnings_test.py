@@ -87,7 +87,7 @@ class Warnings(unittest.TestCase):
                 self.assertEqual(self.warnings(web, files), [])
 
     def test_the_examples_of_the_guides_get_none(self) -> None:
-        for page in "README.md", "docs/getting-started.md":
+        for page in "README.md", "docs/start/getting-started.md":
             (example,) = [yaml.safe_load(block.text) for block in documents.blocks(page) if block.language == "yaml"]
             self.assertEqual(self.warnings(example.pop("services")["web"], **example), [], page)
 

@@ -12,6 +12,7 @@ import etcd_upgrade_test
 import world
 
 ANSWERS = {"Enter a value: $": "yes"}
+OPERATIONS = "docs/operate/operations.md"
 
 
 def environment(endpoint: str) -> dict[str, str]:
@@ -27,7 +28,7 @@ class Documents(unittest.TestCase):
         self.moto = world.Moto()
         self.addCleanup(self.moto.close)
 
-    @documents.runs("docs/getting-started.md", "2. Credentials")
+    @documents.runs("docs/start/getting-started.md", "2. Credentials")
     def test_credentials(self) -> None:
         variables = environment(self.moto.endpoint) | {"HOME": str(self.folder)}
         answers = {
@@ -36,14 +37,14 @@ class Documents(unittest.TestCase):
             "Default region.*: $": world.REGION,
             "Default output.*: $": "",
         }
-        shell = documents.Shell("docs/getting-started.md", self.folder, variables)
+        shell = documents.Shell("docs/start/getting-started.md", self.folder, variables)
         self.assertIn(world.ACCOUNT, shell.run("2. Credentials", answers=answers))
 
         harbor = cluster.Cluster(self.moto.endpoint)
         self.addCleanup(harbor.close)
         self.assertIn(world.ACCOUNT, world.Terrace(harbor.directory, shell.environment)("doctor", "worker"))
 
-    @documents.runs("docs/operations.md", "A region is down")
+    @documents.runs("docs/operate/operations.md", "A region is down")
     def test_another_region(self) -> None:
         """region_test.py checks the new cluster's certificates."""
         old = cluster.Cluster(self.moto.endpoint)
@@ -53,13 +54,13 @@ class Documents(unittest.TestCase):
         snapshot = "20260101T000000Z-1"
         (old.directory.parent / f"{snapshot}.db").write_bytes(world.ETCD_SNAPSHOT)
         placeholders = {"ADDRESS": "198.51.100.7", "ACCOUNT": world.ACCOUNT, "SNAPSHOT": snapshot}
-        shell = documents.Shell("docs/operations.md", old.directory.parent, variables, placeholders=placeholders)
+        shell = documents.Shell(OPERATIONS, old.directory.parent, variables, placeholders=placeholders)
         shell.run("A region is down", answers=ANSWERS)
         s3 = world.session(self.moto.endpoint)("s3")
         record = s3.get_object(Bucket=f"{world.ACCOUNT}-east-harbor-cloudinit", Key="etcd/cluster.json")
         self.assertIn(f"etcd/snapshots/{snapshot}.db", json.dumps(json.load(record["Body"])))
 
-    @documents.runs("docs/operations.md", "Upgrade etcd")
+    @documents.runs("docs/operate/operations.md", "Upgrade etcd")
     def test_upgrade_etcd(self) -> None:
         """The members are the mocks of etcd_upgrade_test.py."""
         members = etcd_upgrade_test.EtcdUpgrade()
@@ -67,7 +68,7 @@ class Documents(unittest.TestCase):
         self.addCleanup(members.doCleanups)
         members.setUpClass()
         members.setUp()
-        shell = documents.Shell("docs/operations.md", members.cluster.directory, environment(members.proxy.endpoint))
+        shell = documents.Shell(OPERATIONS, members.cluster.directory, environment(members.proxy.endpoint))
         shell.run("Upgrade etcd", answers=ANSWERS)
         self.assertEqual(list(members.versions.values()), [etcd_upgrade_test.NEW] * 3)
 

@@ -5,6 +5,7 @@ import re
 import tempfile
 import unittest
 
+import documents
 import world
 
 # These have a meaning, which their help text gives.
@@ -35,7 +36,7 @@ class EmptyValues(unittest.TestCase):
     def test_each_argument_and_option(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="terrace-"))
         terrace = world.Terrace(folder, world.environment("http://127.0.0.1:9"))
-        pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
+        pages = documents.help_texts().items()
         refused, passed = set(), set()
         for name, text in pages:
             usage = re.sub(r"\[(options|list)\]", "", text.partition("\n")[0].partition(f"] {name}")[2]).split()

@@ -70,9 +70,9 @@ class GraphTest(unittest.TestCase):
         one = self.terrace("graph", "vpc")
         self.assertNotIn("cluster_iam", one)
 
-    @documents.runs("docs/operations.md", "Draw the cluster")
+    @documents.runs("docs/operate/operations.md", "Draw the cluster")
     def test_the_stacks_alone_and_one_stack_alone(self):
-        documents.Shell("docs/operations.md", self.directory, self.terrace.environment).run("Draw the cluster")
+        documents.Shell("docs/operate/operations.md", self.directory, self.terrace.environment).run("Draw the cluster")
         picture = geometry.Picture.of_graphviz((self.directory / "stacks.svg").read_text())
         self.assertEqual({box.name for box in picture.boxes}, set(cluster.FIVE))
         self.assertEqual(picture.ends(), {("iam", "s3"), ("etcd", "iam"), ("etcd", "vpc"), ("worker", "etcd")})

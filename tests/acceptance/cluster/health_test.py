@@ -182,7 +182,7 @@ class Health(Reports, unittest.TestCase):
         self.assertRegex(
             words(self.terrace("etcd", "status", expect=1)), r"has not reported yet .* started \d+ \w+ ago"
         )
-        self.assertNotIn("request is saved", words(self.terrace("apps", expect=1)))
+        self.assertNotIn("operation is saved", words(self.terrace("apps", expect=1)))
 
     def test_what_cannot_be_read_is_unknown(self) -> None:
         self.report()

@@ -93,7 +93,8 @@ class Images(cluster.AppliedCase):
         def releases(path):
             return set(re.findall(r"\b\d{4}\.\d+\.\d+\b|\b\d+\.\d{8}\.\d\.\d\b", (world.ROOT / path).read_text()))
 
-        self.assertEqual(releases("platform/modules/node-group/image.tf"), releases("src/records/bad_versions.cpp"))
+        in_agent = releases("src/records/cluster/bad_versions.cpp")
+        self.assertEqual(releases("platform/modules/node-group/image.tf"), in_agent)
 
     def test_a_disk_that_the_image_does_not_fit_on_is_refused_before_anything_changes(self):
         self.plan("-var=worker_disk_gib={root=13}", code=2)

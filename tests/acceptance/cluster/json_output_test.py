@@ -26,7 +26,7 @@ ARGUMENTS = {
 def commands() -> dict[str, tuple[list[str], str]]:
     """Returns the arguments and the help of each command that has -json."""
     found = {}
-    manual = (world.ROOT / "docs/commands.md").read_text()
+    manual = (world.ROOT / "docs/reference/commands.md").read_text()
     for name, text in re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", manual, re.M):
         if re.search(r"^  -json\s", text, re.M):
             usage = text.splitlines()[0].split()

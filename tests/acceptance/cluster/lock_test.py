@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 import cluster
+import documents
 import questions
 import world
 from polling import until
@@ -81,7 +82,7 @@ class Lock(cluster.AppliedCase):
                 self.assertEqual([each for each in self.proxy.requests if not READS.match(each.operation)], [])
 
     def test_the_list_has_each_command_that_asks(self) -> None:
-        pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
+        pages = documents.help_texts().items()
         asking = {name for name, text in pages if re.search(r"^  -auto-approve\s", text, re.M)}
         listed = {name for name in asking if any(command.startswith(name + " ") for command in CHANGES)}
         self.assertEqual(asking - listed, set(OTHERS))

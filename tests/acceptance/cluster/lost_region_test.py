@@ -1,4 +1,4 @@
-"""Follows "A lost region" of docs/backups.md up to the restore, which lab/LostRegion takes from there."""
+"""Follows "A lost region" of docs/guides/backups.md up to the restore, which lab/LostRegion takes from there."""
 
 import unittest
 from typing import Any

@@ -8,6 +8,7 @@ import subprocess
 import unittest
 
 import cluster
+import documents
 import reports
 import world
 
@@ -137,10 +138,10 @@ class LostRequests(cluster.AppliedCase, reports.Reports):
         self.assertNotIn("waits", self.terrace("apps"))
         self.terrace("apps", "restart", "-detach", "shop")
         for words in ["apps"], ["apps", "status", "shop"]:
-            self.assertIn("A request for shop waits", self.terrace(*words))
+            self.assertIn("An operation for shop waits", self.terrace(*words))
 
     def test_the_table_has_each_command_that_can_wait(self) -> None:
-        pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
+        pages = documents.help_texts().items()
         waiting = {name for name, text in pages if re.search(r"^  -detach\s", text, re.M)}
         listed = {name for name in waiting if any(line.startswith(name + " ") for line in WAITING + AT_ONCE)}
         self.assertEqual(waiting - listed, set(OTHERS))

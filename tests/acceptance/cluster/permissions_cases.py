@@ -306,7 +306,7 @@ CASES: list[Case | Callable[[Scene], object]] = [
     deploys("apps maintenance -detach shop off"),
     Case("apps logs shop", prints="says hello"),
     deploys("apps run -detach shop web"),
-    Case("apps cancel shop 00000000", codes=(1,), prints="has no request"),
+    Case("apps cancel shop 00000000", codes=(1,), prints="has no operation"),
     reads("apps exec -node=i-0 shop web", codes=(1,), prints="No task of web is running"),
     reads("apps forward -node=i-0 shop web:80", codes=(1,), prints="No task of web is running"),
     # acceptance/forward opens the port, with the same policy.

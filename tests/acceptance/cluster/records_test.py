@@ -20,7 +20,8 @@ SHOWN_AT_ONCE = 8
 
 def manual() -> dict[str, int]:
     """Returns the limit of each record by its key. A unit test keeps that table in step with the catalog."""
-    rows = re.findall(r"^\| `(\S+)` \|.*\| (\d+) ([KM])iB \|", (world.ROOT / "docs/bucket.md").read_text(), re.M)
+    page = (world.ROOT / "docs/internals/bucket.md").read_text()
+    rows = re.findall(r"^\| `(\S+)` \|.*\| (\d+) ([KM])iB \|", page, re.M)
     return {key: int(size) << {"K": 10, "M": 20}[unit] for key, size, unit in rows}
 
 

@@ -1,4 +1,4 @@
-"""Runs the recipe "A region is down" as docs/operations.md has it."""
+"""Runs the recipe "A region is down" as docs/operate/operations.md has it."""
 
 import json
 import pathlib
@@ -22,7 +22,7 @@ PLACEHOLDERS = {"ADDRESS": "198.51.100.7", "ACCOUNT": world.ACCOUNT, "SNAPSHOT":
 
 
 def recipe() -> list[list[str]]:
-    (written,) = documents.commands("docs/operations.md", "A region is down")
+    (written,) = documents.commands("docs/operate/operations.md", "A region is down")
     block = re.sub("|".join(PLACEHOLDERS), lambda word: PLACEHOLDERS[word[0]], written.script)
     return [shlex.split(line, comments=True) for line in block.strip().split("\n")]
 

@@ -109,7 +109,7 @@ class ProxyFiles(CheckCase):
 
     def setUp(self) -> None:
         self.echo = self.enterContext(web_servers.echo_server())
-        self.examples = {each.language: each.text for each in documents.blocks("docs/troubleshooting.md")}
+        self.examples = {each.language: each.text for each in documents.blocks("docs/guides/troubleshooting.md")}
 
     @contextlib.contextmanager
     def serving(self, kind: str, text: str) -> Iterator[int]:

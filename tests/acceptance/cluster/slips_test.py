@@ -6,6 +6,7 @@ import shlex
 import unittest
 
 import cluster
+import documents
 import world
 
 SECRET = "hunter2"
@@ -71,7 +72,7 @@ class Slips(unittest.TestCase):
                 self.error(line, code)
 
     def test_an_assignment_without_its_flag_or_its_equals_sign_in_every_command(self) -> None:
-        pages = re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", (world.ROOT / "docs/commands.md").read_text(), re.M)
+        pages = documents.help_texts().items()
         found = [(name, flag) for name, text in pages for flag in re.findall(r"(?m)^  (-\S+?)=\S*NAME=VALUE", text)]
         self.assertGreater(len(found), 10)
         for name, flag in found:

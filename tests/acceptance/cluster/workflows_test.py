@@ -1,4 +1,5 @@
-"""The workflows of docs/deploying-from-ci.md are valid, and -set takes any text. acceptance/ci runs the deploy."""
+"""The workflows of docs/guides/deploying-from-ci.md are valid, and -set takes any text.
+acceptance/ci runs the deploy."""
 
 import json
 import os
@@ -15,7 +16,7 @@ import world
 sys.path.append(str(world.ROOT / "tools" / "agree"))
 import actionlint  # noqa: E402
 
-PAGE = (world.ROOT / "docs/deploying-from-ci.md").read_text()
+PAGE = (world.ROOT / "docs/guides/deploying-from-ci.md").read_text()
 SHOW_CLAIM, _, DEPLOY = re.findall(r"(?ms)^```yaml\n(.*?)^```", PAGE)
 COMPOSE = 'services: {web: {image: "${TERRACE_CLUSTER}/${TERRACE_BUCKET}", environment: {A: "$A", B: "$B"}}}'
 

@@ -1,5 +1,5 @@
-"""Runs the command blocks of docs/applications.md, and checks the examples of the pages about applications. The swarm's
-leader is a real agent with a mock Docker Engine."""
+"""Runs the command blocks of docs/guides/applications.md, and checks the examples of the pages about applications.
+The swarm's leader is a real agent with a mock Docker Engine."""
 
 import contextlib
 import json
@@ -15,8 +15,9 @@ import nodes
 import world
 from polling import until
 
-PAGE = "docs/applications.md"
-PAGES = (PAGE, "docs/compose.md", "docs/listed-applications.md", "docs/database.md", "platform/apps/shop/README.md")
+PAGE = "docs/guides/applications.md"
+PAGES = (PAGE, "docs/reference/compose.md", "docs/guides/listed-applications.md", "docs/guides/database.md",
+         "platform/apps/shop/README.md")
 DOMAIN = "apps.example.com"
 YES = {"Enter a value:": "yes"}
 
@@ -50,7 +51,7 @@ class ApplicationDocuments(unittest.TestCase):
         until("the swarm leader publishes", lambda: account.object("etcd/apps/status.json"), 90)
         return engine
 
-    @documents.runs("docs/applications.md", "Deploy an application", "Secrets and variables")
+    @documents.runs("docs/guides/applications.md", "Deploy an application", "Secrets and variables")
     def test_the_everyday_commands(self) -> None:
         engine = self.start_swarm()
         self.shell.run("Deploy an application", 0)
@@ -68,7 +69,7 @@ class ApplicationDocuments(unittest.TestCase):
         self.terrace("apps", "deploy", "apps/hello")
         self.assertEqual([each["Spec"]["Data"] for each in engine.objects["secrets"].values()], ["YWJj"])
 
-    @documents.runs("docs/applications.md", "A public address")
+    @documents.runs("docs/guides/applications.md", "A public address")
     def test_the_commands_for_https(self) -> None:
         self.values.write_text(self.values.read_text() + example("A public address", "hcl"))
         self.terrace.environment["TERRACE_CA_PASSPHRASE"] = "a passphrase for the test"
@@ -87,7 +88,7 @@ class ApplicationDocuments(unittest.TestCase):
                 self.assertEqual(warnings, [])
 
     def test_the_examples_of_values_are_valid(self) -> None:
-        pages = (*PAGES, "docs/deploying-from-ci.md", "docs/domains.md")
+        pages = (*PAGES, "docs/guides/deploying-from-ci.md", "docs/guides/domains.md")
         found = [block for page in pages for block in examples(page, "hcl")]
         self.assertTrue(found)
         original = self.values.read_text()

@@ -1,5 +1,5 @@
-"""A CI job deploys with its role and without the cluster directory, as docs/deploying-from-ci.md says. The swarm's
-leader is a real agent with a mock Docker Engine."""
+"""A CI job deploys with its role and without the cluster directory, as docs/guides/deploying-from-ci.md says.
+The swarm's leader is a real agent with a mock Docker Engine."""
 
 import contextlib
 import fnmatch
@@ -30,7 +30,7 @@ applications = {
   news    = { github = "%s" }
 }
 """ % ((CLAIM,) * 3)
-PAGE = (world.ROOT / "docs/deploying-from-ci.md").read_text()
+PAGE = (world.ROOT / "docs/guides/deploying-from-ci.md").read_text()
 _, COMPOSE, WORKFLOW = re.findall(r"(?ms)^```yaml\n(.*?)^```", PAGE)
 SECRET = "services: {web: {image: web, secrets: [%s]}}\nsecrets: {%s: {%s}}\n"
 

@@ -21,7 +21,7 @@ class Reference(unittest.TestCase):
     maxDiff = 2000
 
     def test_pages_are_those_of_the_program(self):
-        for what, page in (("commands", "commands.md"), ("types", "resource-types.md")):
+        for what, page in (("commands", "reference/commands.md"), ("types", "terraform/resource-types.md")):
             with self.subTest(page):
                 self.assertMultiLineEqual(
                     (world.ROOT / "docs" / page).read_text(), reference(what), "write it again: ./terrace-dev reference"

@@ -6,7 +6,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/updates/reboot_trial.h"
-#include "records/bad_versions.h"
+#include "records/cluster/bad_versions.h"
 #include "support/imitated_updaters.h"
 
 namespace terrace::simulation {

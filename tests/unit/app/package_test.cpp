@@ -90,7 +90,7 @@ TEST(AppsPackage, NeedsOnlyTheVariablesThatAreDeployed) {
         << settings;
 }
 
-// docs/differences.md lists these.
+// docs/terraform/differences.md lists these.
 TEST(AppsPackage, KeepsWhatComposeDamages) {
   EXPECT_EQ(
       web_of(web_service_with("environment: {A: 1.10, B: 0440, C: '${S:-{{.Task.Slot}}}', D: '${S:-{}} ${U:-{}}'}", "",

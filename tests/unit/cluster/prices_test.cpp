@@ -116,7 +116,7 @@ TEST(Costs, TheDefaultsAreThePlatforms) {
 // Compares with the guide: rows such as "| etcd | $15 a member |", and its three sums.
 TEST(Costs, TheGuideNamesTheSame) {
   SystemFileSystem files;
-  const std::string guide = files.read("docs/getting-started.md").value();
+  const std::string guide = files.read("docs/start/getting-started.md").value();
   Values plain;
   plain.all.emplace("etcd_disk_gib", object("data", 16));
   Values site = plain;

@@ -11,7 +11,7 @@
 #include "compose/cron.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/runs/run_services.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::node {
 namespace runs_test {

@@ -1,5 +1,5 @@
 // What goes between a file and the bucket without passing through memory as a whole.
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 #include <cstdlib>
 #include <filesystem>

@@ -13,8 +13,8 @@
 #include "node/etcd/reboot_lock.h"
 #include "node/swarm/machines.h"
 #include "node/swarm/swarm_documents.h"
-#include "records/apps.h"
-#include "records/etcd.h"
+#include "records/apps/apps.h"
+#include "records/cluster/etcd.h"
 #include "support/fuzz.h"
 
 namespace terrace::node {

@@ -8,7 +8,7 @@
 #include "node/etcd/documents.h"
 #include "node/etcd/reboot_lock.h"
 #include "node/swarm/machines.h"
-#include "records/etcd.h"
+#include "records/cluster/etcd.h"
 
 namespace terrace::node {
 namespace {

@@ -1,4 +1,5 @@
-// The decision table of docs/node-design.md, a row a test; the simulation judges what follows from them together.
+// The decision table of docs/internals/node-design.md, a row a test; the simulation judges what follows from them
+// together.
 #include "node/etcd/membership.h"
 
 #include <gtest/gtest.h>

@@ -6,7 +6,7 @@
 #include "node/boot/file_units.h"
 #include "node/boot/vital_units.h"
 #include "node/swarm/unused_images.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 #include "support/memory_file_system.h"
 
 namespace terrace::node {

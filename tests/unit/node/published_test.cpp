@@ -5,7 +5,7 @@
 #include "node/runtime/certificate_requests.h"
 #include "node/runtime/report_page.h"
 #include "node/swarm/machines.h"
-#include "records/etcd.h"
+#include "records/cluster/etcd.h"
 
 namespace terrace::node {
 namespace {

@@ -1,5 +1,5 @@
 // Tests the changes of an application as values, and their record next to the programs of 0.4.0.
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,11 +6,11 @@
 #include <gmock/gmock.h>
 
 #include "base/file_system.h"
+#include "records/apps/load_history.h"
+#include "records/apps/messages.h"
+#include "records/apps/run_input.h"
 #include "records/catalog.h"
-#include "records/etcd_recovery.h"
-#include "records/load_history.h"
-#include "records/messages.h"
-#include "records/run_input.h"
+#include "records/cluster/etcd_recovery.h"
 #include "support/damages.h"
 
 namespace terrace {
@@ -102,7 +102,7 @@ TEST(Catalog, TheManualHasEachRecord) {
                          kibi < 1024 ? fmt::format("{} KiB", kibi) : fmt::format("{} MiB", kibi >> 10U), remedy);
   }
   SystemFileSystem files;
-  const std::string path = "docs/bucket.md";
+  const std::string path = "docs/internals/bucket.md";
   const std::string page = files.read(path).value();
   const std::string expected = page.substr(0, page.find("| Key |")) + table;
   if (std::getenv("UPDATE_GOLDEN") != nullptr) {

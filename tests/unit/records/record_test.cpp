@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 
 #include "base/loop.h"
-#include "records/cached_record.h"
 #include "records/catalog.h"
+#include "records/storage/cached_record.h"
 #include "support/memory_store.h"
 
 namespace terrace {

@@ -205,7 +205,7 @@ class Generator:
         self.files[path] = ""
         inner = posixpath.dirname(path)
         second = self.service(inner) | {"extends": self.one("first", {"service": "first"})}
-        # Compose loses a list's entry that equals one which is already overridden: docs/differences.md.
+        # Compose loses a list's entry that equals one which is already overridden: docs/terraform/differences.md.
         first = {key: each for key, each in self.service(inner).items() if key not in second}
         self.write(path, {"services": {"first": first | {"image": "team/base:1"}, "second": second}})
         return {"file": name, "service": "second"}

@@ -1,4 +1,5 @@
-"""States what docs/projects.md makes of builds, mounted paths, aliases and secret variables, in Compose's output."""
+"""States what docs/guides/projects.md makes of builds, mounted paths, aliases and secret variables,
+in Compose's output."""
 
 from __future__ import annotations
 

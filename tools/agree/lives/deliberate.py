@@ -1,4 +1,4 @@
-"""Recognizes the differences that docs/differences.md lists, under "Plans and applies"."""
+"""Recognizes the differences that docs/terraform/differences.md lists, under "Plans and applies"."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@
 #include "cli/commands/commands.h"
 #include "cli/views/table.h"
 #include "cluster/apps/request_wait.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::cli {
 
@@ -72,7 +72,7 @@ Status<> print_apps(Context& context, const Apps& apps, bool json) {
 
 int list_apps(Context& context, const Arguments& arguments) {
   Flags flags("apps [list] [options]",
-              "Lists the cluster's applications, the requests that wait or run, and the nodes that are down.");
+              "Lists the cluster's applications, the operations that wait or run, and the nodes that are down.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print the list as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -141,7 +141,7 @@ int status(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps status [options] NAME",
       "Shows an application: its services, its failed tasks with Docker's errors, its last runs, its "
-      "versions, and the requests that wait or run. After a failure, it also shows the last lines of the task.");
+      "versions, and the operations that wait or run. After a failure, it also shows the last lines of the task.");
   AppsCommand command(context, flags);
   flags.boolean("json", &command.json, "Print it as JSON.");
   if (auto code = command.parse(arguments)) return *code;
@@ -180,7 +180,7 @@ constexpr Command kAppsSubcommands[] = {
     {"start", "Start them again", apps_start_command},
     {"maintenance", "Answer public requests with a maintenance page", apps_maintenance_command},
     {"remove", "Remove an application", apps_remove_command},
-    {"cancel", "Cancel a request that waits or runs", apps_cancel_command},
+    {"cancel", "Cancel an operation that waits or runs", apps_cancel_command},
     {"logs", "Show the logs of an application", apps_logs_command},
     {"run", "Run a one-off task of a service", apps_run_command},
     {"exec", "Open a shell in a running task", apps_exec_command},
@@ -253,7 +253,7 @@ int AppsCommand::await_job(Apps& apps, const cluster::JobName& name, const clust
   if (json) context_.print(json_text(json_of(*job), 2) + "\n");
   for (const std::string& warning : job->warnings) apps.reporter.caution(warning);
   if (!job->cancelled_by.empty())
-    return context_.fail("The request was cancelled by " + job->cancelled_by,
+    return context_.fail("The operation was cancelled by " + job->cancelled_by,
                          fmt::format("The data of {} is as it was.", job->app));
   const Status<> concluded = conclude(*job);
   return concluded.ok() ? 0 : end_wait(concluded.error());

@@ -14,7 +14,7 @@
 #include "cluster/wait.h"
 #include "cluster/wake_nodes.h"
 #include "node/health/health_nodes.h"
-#include "records/messages.h"
+#include "records/apps/messages.h"
 
 namespace terrace::cli {
 

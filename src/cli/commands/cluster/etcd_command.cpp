@@ -17,7 +17,7 @@
 #include "cluster/etcd/backups.h"
 #include "cluster/may_change.h"
 #include "node/etcd/snapshots.h"
-#include "records/etcd.h"
+#include "records/cluster/etcd.h"
 
 namespace terrace::cli {
 

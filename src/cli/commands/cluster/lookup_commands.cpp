@@ -163,7 +163,7 @@ int rds_passwords_command(Context& context, const Arguments& arguments) {
   if (std::ranges::any_of(found, [](const Database& one) { return !one.secret.empty(); }))
     context.terminal.print_error(
         "\nRDS changes an administrator's password every seven days, so a copy stops working.\nFor an application, set "
-        "database = true in applications: see docs/database.md.\n");
+        "database = true in applications: see docs/guides/database.md.\n");
   return 0;
 }
 

@@ -7,7 +7,7 @@
 
 #include "cluster/apps/apps.h"
 #include "pki/certificate.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::cluster {
 

@@ -139,7 +139,7 @@ Result<DiskRequest> request_recovery(const Apps& apps, const RecoveryOptions& op
   const Status<> terminated = terminate_for_recovery(apps, options.instance);
   if (terminated.ok()) return *request;
   return fail_with(Error::kTimeout, terminated.error().message,
-                   terminated.error().detail + "\n\nThe request is stored. To continue, run the same command again.");
+                   terminated.error().detail + "\n\nThe operation is stored. To continue, run the same command again.");
 }
 
 Status<> await_recovery(const Apps& apps, const DiskRequest& request, Duration timeout) {
@@ -153,7 +153,7 @@ Status<> await_recovery(const Apps& apps, const DiskRequest& request, Duration t
       return refuse("Failed to recover the disk of " + request.instance, outcome->error);
     }
     const KeptDisk* disk = book.disk_of(Place(request.instance));
-    std::string doing = "The swarm leader has not taken the request yet.";
+    std::string doing = "The swarm leader has not taken the operation yet.";
     if (outcome) doing = disk == nullptr ? "The disk is arriving." : "The disk is " + disk_state_text(*disk) + ".";
     if (outcome && disk != nullptr && !disk->why.empty()) doing += " " + disk->why;
     apps.reporter.progress(doing);

@@ -7,7 +7,7 @@
 
 #include "cluster/apps/apps.h"
 #include "cluster/apps/load_reader.h"
-#include "records/backups.h"
+#include "records/data/backups.h"
 
 namespace terrace::cluster {
 

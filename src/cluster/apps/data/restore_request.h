@@ -6,7 +6,7 @@
 
 #include "cluster/apps/apps.h"
 #include "cluster/consent.h"
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::cluster {
 

@@ -111,7 +111,7 @@ Result<std::string> deploy_with(Apps& apps, const AppReport& report, const std::
   const DesiredApp refused = TRY(apps.read_desired(app));
   return apps.send_change(app, apps.new_change("deploy", how), [&](const DesiredApp& expected) -> Result<AppChange> {
     if (expected.request != report.request || refused.request != report.request)
-      return refuse(app + " has got another request meanwhile", fmt::format("Run \"terrace apps status {}\".", app));
+      return refuse(app + " has got another operation meanwhile", fmt::format("Run \"terrace apps status {}\".", app));
     const DesiredApp& target = was_refused ? refused : expected;
     const AppChange same = change_between(expected, target);
     return AppChange{.version = NewVersion{.name = target.version, .migrates = true, .empty_volumes = volumes},

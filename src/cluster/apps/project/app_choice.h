@@ -9,7 +9,7 @@
 #include <string>
 #include <variant>
 
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::cluster {
 

@@ -8,7 +8,7 @@
 
 #include "app/backups/backup_bucket.h"
 #include "base/loop.h"
-#include "records/data_report.h"
+#include "records/data/data_report.h"
 
 namespace terrace::node {
 

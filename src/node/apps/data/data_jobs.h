@@ -13,7 +13,7 @@
 #include "app/backups/restic.h"
 #include "node/apps/data/data_view.h"
 #include "node/apps/data/job_stops.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::node {
 

@@ -21,7 +21,7 @@
 #include "node/apps/tasks/preparation.h"
 #include "node/apps/volumes/holds.h"
 #include "node/runtime/image_sources.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

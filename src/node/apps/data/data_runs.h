@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/apps/data/data_jobs.h"
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -9,7 +9,7 @@
 #include "app/stack_settings.h"
 #include "app/volumes/users.h"
 #include "node/apps/volumes/volume_view.h"
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

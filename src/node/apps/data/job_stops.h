@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/apps/data/data_view.h"
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
 
 namespace terrace::node {
 

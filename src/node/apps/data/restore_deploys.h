@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "node/apps/data/data_view.h"
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
 
 namespace terrace::node {
 

@@ -119,7 +119,7 @@ class RestorePlacement {
       const VolumeCopy* present = replaced_by(copy);
       const bool is_as_asked = copy.is_new ? present == nullptr || present->is_empty : present != nullptr;
       if (!is_as_asked || !volumes_of(users_).contains(copy.name))
-        return Failure{"the volume " + copy.name + " has changed since the request. Run the same command again"};
+        return Failure{"the volume " + copy.name + " has changed since the operation. Run the same command again"};
       if (present == nullptr) continue;
       if (view_.is_tied(*present))
         return Failure{"another application, a global service or another mount uses the files of " + copy.name};

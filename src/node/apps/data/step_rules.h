@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

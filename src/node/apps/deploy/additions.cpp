@@ -144,7 +144,7 @@ void stop_services(const AppRecord& record, const AppServices& services, Service
 
 // A new service may get the volume, the port or the host of one that the version no longer has.
 bool may_take_over(const AppService& service) {
-  return !service.mounts.empty() || !service.ports.empty() || service.labels.contains(compose::kHttpsLabel);
+  return !service.mounts.empty() || !service.ports.empty() || service.is_public();
 }
 
 }  // namespace

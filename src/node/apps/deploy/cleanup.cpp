@@ -5,8 +5,9 @@
 #include "app/versions/versions.h"
 #include "aws/to_error.h"
 #include "base/json_fields.h"
+#include "base/try.h"
 #include "node/apps/state/observed_state.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 #include "records/catalog.h"
 
 namespace terrace::node {
@@ -46,16 +47,15 @@ Task<Status<>> prune_stack(DockerEngine& docker, std::string app, std::vector<st
   const DockerEngine::Response services = co_await docker.get(path);
   if (!services.ok()) co_return Failure{services.error().message};
   std::set<std::string> used;
-  const std::vector<Service> deployed = parse_services(*services);
-  for (const Service& service : deployed) {
+  std::vector<std::string> unwanted;
+  for (const Service& service : parse_services(*services)) {
     if (std::ranges::count(kept, service.name) > 0) {
       add_used_objects(service, used);
-      continue;
+    } else {
+      unwanted.push_back(service.id);
     }
-    path = "/services/" + service.id;
-    const DockerEngine::Response removed = co_await docker.erase(path);
-    if (!removed.ok()) co_return Failure{removed.error().message};
   }
+  CO_TRY(co_await remove_services(docker, std::move(unwanted)));
   const std::vector<std::string> kinds = {"/configs", "/secrets", "/networks"};
   for (const std::string& kind : kinds) {
     const bool is_network = kind == "/networks";

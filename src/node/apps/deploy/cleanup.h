@@ -7,7 +7,7 @@
 
 #include "aws/client.h"
 #include "node/swarm/docker_engine.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

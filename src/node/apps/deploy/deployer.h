@@ -14,7 +14,7 @@
 #include "node/apps/state/observed_state.h"
 #include "node/apps/tasks/proxies.h"
 #include "records/apps_report.h"
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

@@ -20,7 +20,7 @@
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/volumes/rollout.h"
 #include "node/runtime/settings.h"
-#include "records/bucket_store.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

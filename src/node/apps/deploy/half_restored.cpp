@@ -21,7 +21,7 @@ Refusal refusal_of(const std::string& app, const AppStop& stop) {
     if (change.removes || is_later_deploy || is_deployed_since(accepted, since)) return "";
     return fmt::format(
         "{0} is stopped, because a restore has failed with its data half replaced. \"terrace apps status {0}\" shows "
-        "how to undo that. Then send this request again.",
+        "how to undo that. Then send this operation again.",
         app);
   };
 }

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "records/app_changes.h"
-#include "records/data_jobs.h"
+#include "records/apps/app_changes.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

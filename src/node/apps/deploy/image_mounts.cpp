@@ -16,7 +16,7 @@
 #include "node/apps/deploy/image_pulls.h"
 #include "node/apps/deploy/start_check_choice.h"
 #include "node/apps/deploy/volume_paths.h"
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
 
 namespace terrace::node {
 

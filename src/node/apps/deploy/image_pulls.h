@@ -13,7 +13,7 @@
 #include "docker/docker_view.h"
 #include "node/apps/deploy/deployment_error.h"
 #include "node/swarm/docker_engine.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/file_system.h"
-#include "records/app_changes.h"
+#include "records/apps/app_changes.h"
 
 namespace terrace::node {
 

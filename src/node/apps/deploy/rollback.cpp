@@ -25,11 +25,6 @@ std::set<std::string> written_volumes(const std::string& app, const ReadVersion&
   return written_volumes_of(mounts_in(app, version.composition, service));
 }
 
-std::string pinned_image(const ReadVersion& version, const std::string& name, const AppService& service) {
-  const std::optional<PinnedImages>& images = version.version.images;
-  return images && images->contains(name) ? images->at(name) : service.image;
-}
-
 // Returns the service of the good version that would take the place of `name`, or an empty string. One with other
 // volumes finds its files as it has left them.
 std::string predecessor_of(const std::string& app, const ReadVersion& good, const ReadVersion& next,
@@ -84,7 +79,8 @@ RollbackChoice choose_rollback(const std::string& app, const AppRecord& record, 
     if (name.empty()) continue;
     if (may_be_kept(record, each)) {
       choice.kept[name] = {&next, each.name};
-    } else if (pinned_image(good, name, before.at(name)) != pinned_image(next, each.name, after.at(each.name))) {
+    } else if (good.version.pinned_image(name).value_or(before.at(name).image) !=
+               next.version.pinned_image(each.name).value_or(after.at(each.name).image)) {
       choice.reverted.insert(name);
     }
   }

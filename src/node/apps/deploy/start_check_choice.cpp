@@ -6,15 +6,6 @@
 
 namespace terrace::node {
 
-namespace {
-
-// Returns an empty string for an image without a digest, which may be another one by now.
-std::string pinned_image(const AppVersion& version, const std::string& service) {
-  return version.images && version.images->contains(service) ? version.images->at(service) : "";
-}
-
-}  // namespace
-
 bool can_check_starts(const std::vector<SwarmNode>& nodes, const WorkerReports& reports) {
   constexpr uint64_t kFirstDockerVersion = 25;
   return std::ranges::all_of(nodes, [&](const SwarmNode& node) {
@@ -36,9 +27,9 @@ std::set<std::string> choose_start_checks(AppVersion& next, const Composition& c
     if (stays) continue;
     next.start_checks.erase(name);
     if (!is_possible || !needs_start_check(composition, name, service)) continue;
-    const std::string image = pinned_image(next, name);
-    if (before != nullptr && before->version.start_checks.contains(name) && !image.empty() &&
-        image == pinned_image(before->version, name)) {
+    const std::optional<std::string> image = next.pinned_image(name);
+    if (before != nullptr && before->version.start_checks.contains(name) && image &&
+        image == before->version.pinned_image(name)) {
       next.start_checks[name] = before->version.start_checks.at(name);
     } else {
       unchecked.insert(name);

@@ -10,7 +10,7 @@
 #include "app/render/render.h"
 #include "node/apps/runs/runs.h"
 #include "node/apps/tasks/tasks.h"
-#include "records/apps.h"
+#include "records/apps/apps.h"
 
 namespace terrace::node {
 

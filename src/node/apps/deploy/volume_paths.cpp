@@ -6,7 +6,7 @@
 #include "base/file_system.h"
 #include "node/apps/tasks/tickets.h"
 #include "node/swarm/swarm_documents.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

@@ -10,8 +10,8 @@
 
 #include "base/log.h"
 #include "node/apps/disks/disk_plan.h"
-#include "records/cached_record.h"
 #include "records/catalog.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

@@ -1,4 +1,5 @@
-// Decides what becomes of the data disks: docs/disks.md as pure functions. DiskKeeper and the simulation use them.
+// Decides what becomes of the data disks: docs/operate/disks.md as pure functions. DiskKeeper and the simulation use
+// them.
 #pragma once
 
 #include <optional>

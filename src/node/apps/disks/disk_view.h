@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "node/apps/volumes/volume_view.h"
 #include "node/swarm/disk_nodes.h"
-#include "records/data_jobs.h"
-#include "records/disks.h"
+#include "records/data/data_jobs.h"
+#include "records/data/disks.h"
 
 namespace terrace::node {
 

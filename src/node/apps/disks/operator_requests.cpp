@@ -27,7 +27,7 @@ void DiskPass::take_requests() {
       if (KeptDisk* disk = disk_in(request.instance))
         disk->given_up = std::max(disk->given_up, request.time + kGiveUpSeconds);
     } else if (is_new && now_ - request.time >= kDiskRequestSeconds) {
-      outcome.error = "The swarm had no leader for ten minutes after the request.";
+      outcome.error = "The swarm had no leader for ten minutes after the operation.";
     } else if (request.kind == DiskRequest::kRecover) {
       outcome = recover(request);
     } else if (const Status<> begun = hand_over(request); begun.ok()) {
@@ -85,7 +85,7 @@ DiskOutcome DiskPass::recover(const DiskRequest& request) {
   }
   if (disk->arrived > request.time)
     return {true,
-            fmt::format("{} has got its disk after the request. That disk goes to another node.", request.instance)};
+            fmt::format("{} has got its disk after the operation. That disk goes to another node.", request.instance)};
   if (now_ - request.time >= 2 * kDiskRequestSeconds) return {true, request.instance + " was not terminated."};
   if (disk->state == DiskState::kKept && !is_gone(request.instance)) return {};
   if (is_in_service(request.instance)) return {};

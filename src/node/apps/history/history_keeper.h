@@ -7,7 +7,7 @@
 #include "node/apps/history/next_history.h"
 #include "node/apps/state/desired_state.h"
 #include "node/apps/state/observed_state.h"
-#include "records/cached_record.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

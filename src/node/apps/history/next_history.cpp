@@ -8,7 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "app/stack_settings.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

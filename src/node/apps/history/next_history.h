@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "records/apps/databases.h"
 #include "records/apps_report.h"
-#include "records/data_jobs.h"
-#include "records/databases.h"
-#include "records/history.h"
+#include "records/cluster/history.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 #include "app/compat/compose.h"
 #include "base/try.h"
 #include "node/apps/output/output_relay.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

@@ -6,7 +6,7 @@
 
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/http_server.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

@@ -1,5 +1,5 @@
-// Answers the requests for a run's output (records/run_output.h) with pages from the task's node, and passes those on
-// its input (records/run_input.h) to that node. Runs on the swarm leader, and holds one page at a time.
+// Answers the requests for a run's output (records/apps/run_output.h) with pages from the task's node, and passes those
+// on its input (records/apps/run_input.h) to that node. Runs on the swarm leader, and holds one page at a time.
 #pragma once
 
 #include <map>
@@ -12,8 +12,8 @@
 #include "node/apps/tasks/tickets.h"
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/warn_once.h"
-#include "records/bucket_store.h"
-#include "records/run_output.h"
+#include "records/apps/run_output.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -12,7 +12,7 @@
 #include "node/apps/tasks/capacity.h"
 #include "node/apps/volumes/ledger.h"
 #include "node/apps/volumes/rollout.h"
-#include "records/cached_record.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

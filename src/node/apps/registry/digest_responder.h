@@ -1,4 +1,4 @@
-// Answers the requests for digests (records/image_digests.h). Runs on the swarm leader.
+// Answers the requests for digests (records/apps/image_digests.h). Runs on the swarm leader.
 #pragma once
 
 #include <map>
@@ -9,8 +9,8 @@
 #include "base/loop.h"
 #include "node/runtime/warn_once.h"
 #include "node/swarm/docker_engine.h"
-#include "records/bucket_store.h"
-#include "records/image_digests.h"
+#include "records/apps/image_digests.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include "base/json_fields.h"
 #include "docker/labels.h"
 #include "node/apps/tasks/tasks.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 

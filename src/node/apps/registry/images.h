@@ -11,8 +11,8 @@
 #include "app/versions/defaults.h"
 #include "docker/docker_view.h"
 #include "node/swarm/docker_engine.h"
-#include "records/apps.h"
-#include "records/settings.h"
+#include "records/apps/apps.h"
+#include "records/cluster/settings.h"
 
 namespace terrace::node {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "node/apps/volumes/volume_view.h"
-#include "records/runs.h"
-#include "records/volumes.h"
+#include "records/apps/runs.h"
+#include "records/data/volumes.h"
 
 namespace terrace::node {
 

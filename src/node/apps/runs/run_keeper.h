@@ -10,9 +10,9 @@
 #include "node/apps/runs/runs.h"
 #include "node/apps/state/observed_state.h"
 #include "node/apps/state/stack_settings_cache.h"
-#include "records/bucket_store.h"
-#include "records/cached_record.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

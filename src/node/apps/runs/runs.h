@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::node {
 

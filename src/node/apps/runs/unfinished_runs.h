@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "docker/docker_view.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::node {
 

@@ -9,8 +9,8 @@
 
 #include "node/runtime/activity.h"
 #include "node/swarm/docker_engine.h"
-#include "records/apps.h"
-#include "records/bucket_store.h"
+#include "records/apps/apps.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

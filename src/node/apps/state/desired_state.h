@@ -10,9 +10,9 @@
 #include "node/apps/state/observed_state.h"
 #include "node/runtime/activity.h"
 #include "node/runtime/warn_once.h"
-#include "records/app_changes.h"
-#include "records/bucket_store.h"
+#include "records/apps/app_changes.h"
 #include "records/catalog.h"
+#include "records/storage/bucket_store.h"
 
 namespace terrace::node {
 

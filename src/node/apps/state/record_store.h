@@ -9,7 +9,7 @@
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/warn_once.h"
 #include "records/catalog.h"
-#include "records/store.h"
+#include "records/storage/store.h"
 
 namespace terrace::node {
 

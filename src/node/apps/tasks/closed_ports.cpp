@@ -44,10 +44,9 @@ bool is_ready_container(const nlohmann::json& settings, const std::set<int>& ope
 }
 
 Duration first_check_delay(const nlohmann::json& settings) {
-  constexpr Duration kUsualInterval = std::chrono::seconds(30);  // Docker's default
   const ImageCheck check = image_check_in(settings);
   if (!check.exists || number_at(object_at(settings, "Healthcheck"), "StartPeriod") > 0) return Duration{0};
-  return check.interval_ms == 0 ? kUsualInterval : std::chrono::milliseconds(check.interval_ms);
+  return check.interval_ms == 0 ? kUsualCheckTime : std::chrono::milliseconds(check.interval_ms);
 }
 
 ClosedPorts closed_ports_in(const DockerView& docker, const WorkerReports& reports) {

@@ -6,7 +6,7 @@
 
 #include "node/apps/tasks/tasks.h"
 #include "node/apps/tasks/worker_report.h"
-#include "records/usage.h"
+#include "records/apps/usage.h"
 
 namespace terrace::node {
 

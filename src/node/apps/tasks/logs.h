@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "app/log_selection.h"
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "docker/swarm_task.h"
-#include "records/runs.h"
+#include "records/apps/runs.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 
 #include "docker/swarm_node.h"
 #include "node/swarm/docker_engine.h"
-#include "records/logs.h"
+#include "records/apps/logs.h"
 
 namespace terrace::node {
 

@@ -7,7 +7,7 @@
 
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/http_server.h"
-#include "records/document.h"
+#include "records/storage/document.h"
 
 namespace terrace::node {
 

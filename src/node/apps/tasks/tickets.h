@@ -8,9 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "records/apps.h"
-#include "records/fields.h"
-#include "records/run_input.h"
+#include "records/apps/apps.h"
+#include "records/apps/run_input.h"
+#include "records/storage/fields.h"
 
 namespace terrace::node {
 

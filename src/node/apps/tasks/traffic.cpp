@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "records/fields.h"
+#include "records/storage/fields.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "records/document.h"
+#include "records/storage/document.h"
 
 namespace terrace::node {
 

@@ -11,8 +11,8 @@
 
 #include "node/apps/tasks/tasks.h"
 #include "node/etcd/cluster_groups.h"
-#include "records/repairs.h"
-#include "records/volumes.h"
+#include "records/cluster/repairs.h"
+#include "records/data/volumes.h"
 
 namespace terrace::node {
 

@@ -14,7 +14,7 @@
 #include "docker/fields.h"
 #include "docker/task_spec.h"
 #include "node/health/check_output.h"
-#include "records/node_condition.h"
+#include "records/cluster/node_condition.h"
 
 namespace terrace::node {
 
@@ -22,8 +22,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr uint64_t kDefaultHealthRetries = 3;                      // Docker's
-constexpr Duration kDefaultHealthTime = std::chrono::seconds(30);  // the same, for interval and timeout
+constexpr uint64_t kDefaultHealthRetries = 3;  // Docker's
 constexpr size_t kChecksInLog = 5;
 constexpr size_t kMaxCheckOutputBytes = 400;
 constexpr std::array kEnderWords = {"", "itself", "docker", "unsure"};
@@ -57,7 +56,7 @@ bool has_failed_from_its_start(const Json& container, const Json& checks, uint64
   const auto time = [&](const char* key, Duration otherwise) {
     return number_at(settings, key) == 0 ? otherwise : Duration(std::chrono::nanoseconds(number_at(settings, key)));
   };
-  const Duration round = time("Interval", kDefaultHealthTime) + time("Timeout", kDefaultHealthTime);
+  const Duration round = time("Interval", kUsualCheckTime) + time("Timeout", kUsualCheckTime);
   const Duration began = aws::timestamp_at(object_at(container, "State"), "StartedAt");
   if (began == Duration{0}) return false;
   return checks.size() < kChecksInLog || aws::timestamp_at(checks.back(), "End") - began <=

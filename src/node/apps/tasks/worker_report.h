@@ -12,7 +12,7 @@
 #include "docker/swarm_task.h"
 #include "docker/volume.h"
 #include "node/apps/tasks/traffic.h"
-#include "records/usage.h"
+#include "records/apps/usage.h"
 
 namespace terrace::node {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "records/volumes.h"
+#include "records/data/volumes.h"
 
 namespace terrace::node {
 

@@ -8,7 +8,7 @@
 #include "app/volumes/copies.h"
 #include "app/volumes/folders.h"
 #include "base/file_system.h"
-#include "records/disks.h"
+#include "records/data/disks.h"
 
 namespace terrace::node {
 

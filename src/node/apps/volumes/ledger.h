@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/apps/volumes/group_placement.h"
-#include "records/data_jobs.h"
+#include "records/data/data_jobs.h"
 
 namespace terrace::node {
 

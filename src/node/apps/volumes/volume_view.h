@@ -11,8 +11,8 @@
 #include "app/volumes/copies.h"
 #include "node/apps/tasks/volumes.h"
 #include "node/apps/tasks/worker_report.h"
-#include "records/backups.h"
-#include "records/disks.h"
+#include "records/data/backups.h"
+#include "records/data/disks.h"
 
 namespace terrace::node {
 

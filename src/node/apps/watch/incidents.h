@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/health/verdict.h"
-#include "records/messages.h"
+#include "records/apps/messages.h"
 
 namespace terrace::node {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "node/apps/tasks/worker_report.h"
+#include "records/apps/load_history.h"
 #include "records/apps_report.h"
-#include "records/load_history.h"
 
 namespace terrace::node {
 

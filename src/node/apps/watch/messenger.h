@@ -10,7 +10,7 @@
 #include "node/etcd/cluster_groups.h"
 #include "node/etcd/etcd_client.h"
 #include "node/runtime/warn_once.h"
-#include "records/cached_record.h"
+#include "records/storage/cached_record.h"
 
 namespace terrace::node {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "records/apps/messages.h"
 #include "records/catalog.h"
-#include "records/messages.h"
 
 namespace terrace::node {
 
