@@ -13,6 +13,7 @@
 #include "base/file_system.h"
 #include "base/text.h"
 #include "base/try.h"
+#include "cli/everyday.h"
 #include "diag/render.h"
 
 namespace terrace::cli {
@@ -306,6 +307,7 @@ Status<std::string> Flags::check_assignments(const Arguments& names) const {
 std::string Flags::help() const {
   constexpr int kWidth = 80;
   std::string out = fmt::format("Usage: terrace [global options] {}\n\n{}", usage_, indented(description_, 2, kWidth));
+  out += examples_text(command_name());
   size_t longest = 0;
   const auto shown = [](const Flag& flag) { return "-" + flag.name + (flag.is_boolean ? "" : "=" + flag.value); };
   for (const Flag& flag : flags_) {

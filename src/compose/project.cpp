@@ -25,7 +25,6 @@ using Json = nlohmann::json;
 using FileNames = std::array<const char*, 4>;
 
 // In the order in which Compose looks for them.
-constexpr FileNames kMainFiles = {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"};
 constexpr FileNames kOverrideFiles = {"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
                                       "docker-compose.override.yaml"};
 constexpr std::array kResourceParts = {"networks", "volumes", "configs", "secrets"};

@@ -2,6 +2,7 @@
 // reads the files of env_file and label_file.
 #pragma once
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -21,6 +22,8 @@ namespace terrace::compose {
 inline constexpr size_t kMaxSecretBytes = 4096;         // the limit of SSM
 inline constexpr size_t kMaxConfigBytes = 1000 * 1024;  // Docker's limit
 inline constexpr const char* kUsualContainerNetwork = "10.240.0.0/13";
+// In the order in which Compose looks for them.
+inline constexpr std::array kMainFiles = {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"};
 
 struct SecretSource {
   std::string file;                  // empty unless the value is in a file

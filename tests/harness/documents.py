@@ -96,6 +96,17 @@ def help_texts() -> dict[str, str]:
     return dict(re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", page, re.M))
 
 
+def everyday_commands(overview: str) -> list[str]:
+    """Returns the commands that `terrace -help` names, such as "apps deploy", in their order."""
+    listed = re.findall(r"(?m)^  ([a-z]+(?: [a-z]+)?)  ", overview.partition("Everyday commands:")[2])
+    return ["new", "up", *listed]
+
+
+def examples(help_text: str) -> str:
+    """Returns the examples in a command's help, as a script."""
+    return help_text.partition("\nExamples:\n\n")[2].partition("\n\n")[0] + "\n"
+
+
 def claimed() -> set[Block]:
     """Returns the blocks that the calls of `documents.runs` under tests/ name."""
     found = set()
@@ -159,6 +170,13 @@ class Shell:
             _finished.append(block)
             outputs.append(output)
         return "".join(outputs)
+
+    def type(self, script: str, *, answers: Mapping[str, str] | None = None, timeout: float = 600) -> str:
+        """Runs commands that stand on no page, and returns their output."""
+        status, output = self._bash(script, answers, timeout)
+        if status != 0:
+            raise AssertionError(f"exit code {status}\n{script}\n{output}")
+        return output
 
     def _substituted(self, text: str) -> str:
         for name, value in self.placeholders.items():

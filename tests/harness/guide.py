@@ -24,6 +24,7 @@ from postgres_case import NOBODY
 
 PAGE, DOMAIN = "docs/start/getting-started.md", "apps.example.com"
 ANSWERS = {"Enter a value: $": "yes", r"Zone \[new\]: $": "", r"Email address .*\[none\]: $": ""}
+VARYING = r"\d+ seconds? ago|version [0-9a-f]{12}"
 DOCKERFILE = """FROM scratch
 COPY root /
 COPY page /www/cgi-bin/page
@@ -40,7 +41,11 @@ terrace() {{
   for socket in {lab}/nodes/*/disk/run/docker.sock; do
     if docker -H "unix://$socket" node ls >/dev/null 2>&1; then export DOCKER_HOST=unix://$socket; fi
   done
-  if [ "$1" = down ]; then printf 'harbor\\nyes\\n' | command terrace "$@"; else command terrace "$@"; fi
+  case $1 in
+    down) printf 'harbor\\nyes\\n' | command terrace "$@" ;;
+    dashboard) coproc {{ exec terrace "$@" 2>&1; }}; grep -m1 http:// <&"${{COPROC[0]}}"; kill "$COPROC_PID" ;;
+    *) command terrace "$@" ;;
+  esac
 }}"""
 
 
@@ -112,13 +117,13 @@ class GuideCase(lab.LabCase):
         return documents.Shell(PAGE, home, environment, prefix=prefix, functions=functions)
 
     @documents.runs("docs/start/moving-in.md", "Move an application here")
+    @documents.runs("docs/start/production.md", "Before production")
     @documents.runs(
         "docs/start/getting-started.md",
         "4. The cluster and the site",
         "5. Your data",
         "6. See it run",
         "8. Take it down",
-        "Before production",
     )
     def follow_the_guide(self, *options: str) -> None:
         shell = self.begin(*options)
@@ -126,7 +131,7 @@ class GuideCase(lab.LabCase):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             delegated = pool.submit(self.delegate, home / "harbor/stacks/route53/terraform.tfstate", is_over)
             try:
-                said = shell.run("4. The cluster and the site", answers=ANSWERS, timeout=2400)
+                said = shell.run("4. The cluster and the site", answers=ANSWERS, varying=VARYING, timeout=2400)
             finally:
                 is_over.set()
         delegated.result()
@@ -141,7 +146,9 @@ class GuideCase(lab.LabCase):
         until("the page has the data", lambda: self.page() == "an imported row\na copied file\n", 120, self.page)
         self.start_sshd(home / "tools", home / "harbor/keys/harbor.pem.pub")
         self.assertRegex(shell.run("6. See it run"), r"(?m)^Healthy\.")
+        shell.page = "docs/start/production.md"
         shell.run("Before production")
+        self.run_examples(shell)
         shell.page = "docs/start/moving-in.md"
         shell.run("Move an application here", timeout=1200)
         self.assertEqual((home / "harbor/uploads-back/logo").read_text(), "a copied file\n")
@@ -149,6 +156,21 @@ class GuideCase(lab.LabCase):
         shell.run("8. Take it down", timeout=1200)
         self.assertEqual(self.account.denied(), [])
         until("the nodes are terminated", lambda: not self.account.all_nodes())
+
+    def run_examples(self, shell: documents.Shell) -> None:
+        """Runs the examples of the everyday commands. That of `down` is the guide's last step."""
+        names = documents.everyday_commands(shell.type("terrace -help"))
+        scripts = {name: documents.examples(shell.type(f"terrace help {name}")) for name in names}
+        (last,) = documents.commands(PAGE, "8. Take it down")
+        self.assertEqual(scripts.pop("down").strip(), last.script.strip())
+        shell.type(f"mkdir ~/more; (cd ~/more\n{scripts.pop('new')})")
+        with (self.account.cwd.parent / "shop/page").open("a") as page:
+            page.write("echo a second version\n")
+        for name, script in scripts.items():
+            print(shell.type(script, answers=ANSWERS, timeout=1200), flush=True)
+            if name == "apps deploy":
+                self.assertIn("a second version", self.page())
+        until("the page is as before", lambda: self.page() == "an imported row\na copied file\n", 120, self.page)
 
     def start_sshd(self, folder: pathlib.Path, public_key: pathlib.Path) -> None:
         """Starts sshd on the worker, and writes an `ssh` that connects to it: the lab has no public addresses."""
@@ -159,10 +181,12 @@ class GuideCase(lab.LabCase):
         (folder / "sshd_config").write_text(f"HostKey {folder}/key\nAuthorizedKeysFile {public_key}\nStrictModes no\n")
         options = f"-F none -o HostName={address} -o UserKnownHostsFile={folder}/known"
         (folder / "ssh").write_text(f'#!/bin/sh\nexec /usr/bin/ssh {options} "$@"\n')
-        (folder / "ssh").chmod(0o755)
+        (folder / "sudo").write_text('#!/bin/sh\nexec "$@"\n')
+        for program in "ssh", "sudo":
+            (folder / program).chmod(0o755)
         serve = (
             'mount --bind "$0/passwd" /etc/passwd && mkdir -p /run/sshd && '
-            'exec "$(command -v sshd)" -D -f "$0/sshd_config"'
+            'exec "$(command -v sshd)" -D -f "$0/sshd_config" -o "SetEnv PATH=$0:$PATH DOCKER_HOST=$DOCKER_HOST"'
         )
         on_worker = [lab.TERRACE, "lab", "exec", f"-dir={self.account.directory}", "-node=worker-1"]
         sshd = subprocess.Popen(

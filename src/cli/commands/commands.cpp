@@ -4,6 +4,7 @@
 #include "cli/activity.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/root_commands.h"
+#include "cli/everyday.h"
 #include "cli/run/cluster/each_stack.h"
 #include "cli/run/cluster/stack_folder.h"
 #include "cli/run/cluster_directory.h"
@@ -100,7 +101,7 @@ struct CommandGroup {
   std::span<const Command> commands;
 };
 
-// In the order of "terrace -help".
+// In the order of "terrace help all".
 constexpr CommandGroup kCommandGroups[] = {
     {"Daily", kDailyCommands},   {"Setup", kSetupCommands},         {"Maintenance", kMaintenanceCommands},
     {"Lookup", kLookupCommands}, {"Terraform", kTerraformCommands},
@@ -134,14 +135,16 @@ std::string list_of(std::span<const Command> commands) {
   return text;
 }
 
-std::string help_text() {
+constexpr const char* kProgramUsage = "Usage: terrace [global options] <subcommand> [args]\n\n";
+
+std::string whole_help() {
   std::string lists;
   for (const CommandGroup& group : kCommandGroups)
     lists += fmt::format("\n{} commands:\n{}", group.title, list_of(group.commands));
-  return "Usage: terrace [global options] <subcommand> [args]\n\n"
-         "terrace creates and operates container clusters on AWS. A cluster consists of\n"
-         "stacks: Terraform configurations with one state each. In a cluster directory,\n"
-         "up, down, plan and output take the names of stacks, or \"all\".\n" +
+  return std::string(kProgramUsage) +
+         "terrace runs Docker Compose projects on a cluster in your own AWS account. A\n"
+         "cluster consists of stacks: Terraform configurations with one state each. In a\n"
+         "cluster directory, up, down, plan and output take the names of stacks, or \"all\".\n" +
          lists +
          "\nGlobal options (use these before the subcommand, if any):\n"
          "  -chdir=DIR    Switch to a different working directory before executing the\n"
@@ -337,9 +340,24 @@ int unknown_command(const Context& context, std::string_view name) {
   }
   context.terminal.print_error(
       fmt::format("terrace has no command named \"{}\".{}\n\n"
-                  "To see all of terrace's top-level commands, run:\n  terrace -help\n\n",
+                  "To see all of terrace's top-level commands, run:\n  terrace help all\n\n",
                   without_value(name), meant.empty() ? "" : fmt::format(" Did you mean \"{}\"?", meant)));
   return 1;
+}
+
+// `words` are those after "help": none, "all", or a command with or without its subcommand.
+int show_help(Context& context, const Arguments& words) {
+  const bool has_topic = !words.empty() && !words[0].starts_with('-');
+  if (!has_topic || words[0] == "all") {
+    context.print(has_topic ? whole_help() : kProgramUsage + overview_text());
+    return 0;
+  }
+  const auto command = std::ranges::find(commands(), words[0], &Command::name);
+  if (command == commands().end()) return unknown_command(context, words[0]);
+  Arguments arguments = {"-help"};
+  if (words.size() > 1 && subcommands_of(context, *command).contains(words[1]))
+    arguments.insert(arguments.begin(), words[1]);
+  return command->run(context, arguments);
 }
 
 }  // namespace
@@ -360,13 +378,15 @@ std::span<const Command> commands() {
 std::string_view similar_name(std::string_view word, const std::vector<std::string_view>& names) {
   const auto distance = [word](std::string_view name) { return edit_distance(word, name); };
   const auto nearest = std::ranges::min_element(names, {}, distance);
-  return nearest != names.end() && distance(*nearest) < 3 ? *nearest : "";
+  if (nearest == names.end() || distance(*nearest) >= 3) return "";
+  return *nearest == "down" || *nearest == "destroy" ? "" : *nearest;
 }
 
 int run_subcommand(Context& context, std::string_view parent, std::string_view description,
                    std::span<const Command> subcommands, const Arguments& arguments) {
-  const std::string help = fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n{}{}",
-                                       parent, description, kSubcommandsHeading, list_of(subcommands));
+  const std::string help =
+      fmt::format("Usage: terrace [global options] {} <subcommand> [options] [args]\n\n{}\n{}{}{}", parent, description,
+                  examples_text(parent), kSubcommandsHeading, list_of(subcommands));
   if (!arguments.empty()) {
     for (const Command& command : subcommands) {
       if (command.name == arguments[0]) return command.run(context, Arguments(arguments.begin() + 1, arguments.end()));
@@ -420,22 +440,17 @@ int run(Context& context, Arguments arguments) {
     } else {
       const bool is_profile = flag == "-profile" || flag.starts_with("-profile=");
       context.terminal.print_error(fmt::format(
-          "Unknown global option {}.\n{}\nTo see all global options, run:\n  terrace -help\n", without_value(flag),
+          "Unknown global option {}.\n{}\nTo see all global options, run:\n  terrace help all\n", without_value(flag),
           is_profile ? "For AWS, set AWS_PROFILE. For a Compose file, set COMPOSE_PROFILES in its .env.\n" : ""));
       return 1;
     }
   }
   arguments.erase(arguments.begin(), arguments.begin() + static_cast<std::ptrdiff_t>(at));
-  if (arguments.empty() || is_help(arguments[0])) {
-    if (arguments.size() > 1 && !arguments[1].starts_with('-')) {
-      for (const Command& command : commands()) {
-        if (command.name == arguments[1]) return command.run(context, {"-help"});
-      }
-      return unknown_command(context, arguments[1]);
-    }
-    context.print(help_text());
-    return arguments.empty() ? 127 : 0;
+  if (arguments.empty()) {
+    (void)show_help(context, {});
+    return 127;
   }
+  if (is_help(arguments[0])) return show_help(context, Arguments(arguments.begin() + 1, arguments.end()));
   const std::string name = arguments[0];
   arguments = with_environment(context, name, Arguments(arguments.begin() + 1, arguments.end()));
   take_no_color(context, arguments);

@@ -36,7 +36,7 @@ int run(Context& context, Arguments arguments);
 // The words of the command that runs, without its arguments: "state mv". Empty before.
 const char* running_command();
 
-// The one of `names` that `word` was probably meant to be, or empty.
+// The one of `names` that `word` was probably meant to be, or empty. Never "down" or "destroy".
 std::string_view similar_name(std::string_view word, const std::vector<std::string_view>& names);
 
 // "There is no command ..." for a command with subcommands (`state`, `aws`): dispatches to the one named first.

@@ -19,6 +19,7 @@
 #include "cli/run/providers/unused_providers.h"
 #include "cli/run/run_flags.h"
 #include "cli/views/run_view.h"
+#include "compose/project.h"
 #include "lang/quote.h"
 #include "modules/installer.h"
 #include "plugins/installer.h"
@@ -94,6 +95,11 @@ namespace {
 int init_here(Context& context, const InitOptions& options) {
   const bool json = options.json;
   if (!has_configuration(context)) {
+    if (!json && std::ranges::any_of(compose::kMainFiles, [&](const char* name) { return context.files.exists(name); }))
+      return context.fail("A Compose project needs no init",
+                          "This command prepares Terraform files, and this folder has none. To see what the project "
+                          "must change, run \"terrace apps check\". To write a cluster's directory, run "
+                          "\"terrace new NAME\" outside of the project.");
     if (json) {
       print_json_version(context);
       print_init_line(context, "output_init_empty_message", "terrace initialized in an empty directory!");

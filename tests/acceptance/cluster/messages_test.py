@@ -13,6 +13,7 @@ import termios
 import unittest
 from collections.abc import Iterator
 
+import documents
 import world
 
 STRING = r'R"\((?s:.*?)\)"|"(?:[^"\\\n]|\\.)*"'
@@ -137,7 +138,19 @@ class Messages(unittest.TestCase):
         self.assertEqual(found, [])
 
     def test_help_begins_with_the_daily_commands(self) -> None:
-        self.assertEqual(re.findall(r"^  (\w+) ", self.terrace("-help"), re.M)[:2], ["apps", "status"])
+        self.assertEqual(re.findall(r"^  (\w+) ", self.terrace("help", "all"), re.M)[:2], ["apps", "status"])
+
+    def test_the_first_help_fits_a_screen_and_its_commands_have_examples(self) -> None:
+        text = self.terrace("-help")
+        self.assertEqual({text}, {self.terrace("help"), self.terrace("--help"), self.terrace(expect=127)})
+        self.assertLessEqual(len(text.splitlines()), 32)
+        self.assertIn("Docker Compose", text)
+        names = documents.everyday_commands(text)
+        self.assertLessEqual({"new", "up", "apps deploy", "apps logs", "status"}, set(names))
+        for name in names:
+            own = self.terrace("help", *name.split())
+            self.assertEqual(own, self.terrace(*name.split(), "-help"))
+            self.assertIn(f"terrace {name}", documents.examples(own))
 
     def test_exit_codes_of_unknown_commands(self) -> None:
         self.terrace(expect=127)

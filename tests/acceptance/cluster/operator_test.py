@@ -398,7 +398,7 @@ class LockTest(Operator):
     def commands(self):
         """Every command, and those of the ones that have some of their own."""
         listed = r"(?m)^  ([a-z][a-z0-9-]*) +[A-Z]"
-        for command in re.findall(listed, self.terrace("-help")):
+        for command in re.findall(listed, self.terrace("help", "all")):
             more = re.findall(listed, self.terrace(command, "-help").partition("Subcommands:")[2])
             if command in ("lab", "state", "providers", "workspace"):  # of this machine, or of a state alone
                 more = []

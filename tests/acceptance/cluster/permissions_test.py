@@ -49,7 +49,8 @@ def size(document):
 
 def commands_of(terrace, words=()):
     """Lists every command that the help shows below `words`. A command with subcommands is replaced by them."""
-    lists = re.findall(r"(?m)^(?:\w+ commands|Subcommands):\n((?:  \S.*\n)+)", terrace(*words, "-help"))
+    text = terrace(*words, "-help") if words else terrace("help", "all")
+    lists = re.findall(r"(?m)^(?:\w+ commands|Subcommands):\n((?:  \S.*\n)+)", text)
     names = [line.split()[0] for part in lists for line in part.splitlines()]
     return [command for name in names for command in commands_of(terrace, (*words, name))] if names else [words]
 

@@ -1,8 +1,12 @@
 """Ordinary slips get one error that says what to type, and that repeats no secret."""
 
 import contextlib
+import pathlib
+import random
 import re
 import shlex
+import string
+import tempfile
 import unittest
 
 import cluster
@@ -115,6 +119,24 @@ class Slips(unittest.TestCase):
         ):
             with self.subTest(line):
                 self.assertIn(f'Did you mean "{meant}"?', self.error(line, code))
+
+    def test_no_typo_suggests_a_command_that_destroys(self) -> None:
+        chance = random.Random(108)
+        typos = {"docs", "dow", "downn", "destro", "detroy"}
+        for word in ("down", "destroy") * 15:
+            at = chance.randrange(len(word))
+            typos.add(word[:at] + chance.choice(string.ascii_lowercase) + word[at + chance.randrange(2) :])
+        for typo in sorted(typos - {"down", "destroy"}):
+            for line, code in (typo, 1), (f"help {typo}", 1), (f"lab {typo}", 127):
+                self.assertNotRegex(self.error(line, code), r'Did you mean "[^"]*(down|destroy)', line)
+
+    def test_init_next_to_a_compose_file(self) -> None:
+        for name in "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml":
+            folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            (folder / name).write_text("services: {}")
+            self.assertRegex(self.error(f"-chdir={folder} init"), "terrace apps check.*terrace new NAME")
+            (folder / "main.tf").touch()
+            self.made.terrace(f"-chdir={folder}", "init")
 
     def test_a_flag_of_compose(self) -> None:
         for line, meant in (

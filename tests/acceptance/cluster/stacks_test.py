@@ -73,7 +73,7 @@ class StacksTest(unittest.TestCase):
             ("plan -lock-timeout=5 vpc", 1, "such as 5s"),
             ("plan -var worker", 1, "Invalid -var option"),
             ("-help", 0, "-no-color"),
-            ("-help", 0, "Daily commands:\n  apps "),
+            ("help all", 0, "Daily commands:\n  apps "),
             ("aply", 1, 'Did you mean "apply"?'),
         ):
             self.assertIn(reported, self.terrace(*words.split(), expect=code))

@@ -333,7 +333,8 @@ int apps_backup_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "apps backup [options] NAME",
       "Backs up an application's local volumes, its database, its version and its secrets. The tasks that write "
-      "to a volume are paused for a snapshot of the disk. Older nodes pause them while the last changes are saved.");
+      "to a volume are paused for a snapshot of the disk. Without btrfs, they are paused while the last changes are "
+      "saved.");
   AppsCommand command(context, flags);
   flags.boolean(
       "check", &checks,

@@ -366,11 +366,11 @@ int menu_command(Context& context, const Arguments& arguments) {
   if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
     return context.fail("The menu requires a terminal",
                         "Standard input and output must be a terminal. In scripts, use the other commands. To list "
-                        "them, run \"terrace -help\".");
+                        "them, run \"terrace help all\".");
   if (!context.terminal.is_live())
     return context.fail(
         "The menu does not support this terminal",
-        "According to TERM, it can't move its cursor. Use the other commands. To list them, run \"terrace -help\".");
+        "According to TERM, it can't move its cursor. Use the other commands. To list them, run \"terrace help all\".");
   ClusterAccess access(context);
   if (!context.check(access.read()) || !context.check(access.require_values())) return 1;
   return Menu(context, access.values().name).run();
