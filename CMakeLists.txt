@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(terrace VERSION 0.4.0 LANGUAGES CXX)
+project(terrace VERSION 0.5.0 LANGUAGES CXX)
 option(BUILD_TESTING "Build the tests" ON)
 option(TERRACE_MIMALLOC "Allocate with mimalloc, which makes large plans faster" ON)
 

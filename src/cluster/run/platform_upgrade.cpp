@@ -83,13 +83,13 @@ class Upgrade {
           fmt::format(
               "{} records the original files of this directory. Restore it from git or a backup. Nothing was changed.",
               kPlatformRecord));
-    const std::string version = take_version(*files);
-    if (is_newer_version(version, kVersion))
+    version_ = take_version(*files);
+    if (is_newer_version(version_, kVersion))
       return refuse("This directory is of a newer terrace",
                     fmt::format("terrace {} has written its files, and this is {}. Nothing was changed. Install the "
                                 "newer one.",
-                                version, kVersion));
-    if (is_newer_version("0.4.0", version))
+                                version_, kVersion));
+    if (is_newer_version("0.4.0", version_))
       notes_.emplace_back(
           "If this cluster has running nodes, answer no, and upgrade it with terrace 0.4.0 (commit dd200da5) first. "
           "The new agent can't run next to one from before 0.4.0.");
@@ -113,7 +113,7 @@ class Upgrade {
     const auto written = [&](const char* name, const char* otherwise) {
       return values.contains(name) ? values[name] : otherwise;
     };
-    std::ranges::move(upgrade_duties(host_.files, old_, values_), std::back_inserter(notes_));
+    std::ranges::move(upgrade_duties(host_.files, old_, version_, values_), std::back_inserter(notes_));
     const std::string name = written("cluster_name", "\"\"");
     const auto old_values = old_.find(std::string("cluster/") + kValuesFile);
     for (const OptInValue& each : kOptInValues) {
@@ -258,7 +258,8 @@ class Upgrade {
   const Host& host_;
   const AgentArchives& agents_;
   stacks::StatePlace states_;
-  std::string values_;  // the text of cluster.tfvars
+  std::string values_;   // the text of cluster.tfvars
+  std::string version_;  // of old_
   PlatformText old_;
   PlatformText new_ = current_platform();
   Placeholders placeholders_;

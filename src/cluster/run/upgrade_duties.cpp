@@ -31,19 +31,51 @@ bool has_unstated_wide_roles(const PlatformText& before, const std::string& valu
          !written_value(values, "wide_deploy_roles");
 }
 
-std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& before, const std::string& values) {
+std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& before, const std::string& version,
+                                        const std::string& values) {
   const auto is_set = [&](const char* name) {
     const std::string value = written_value(values, name).value_or("null");
     return value != "null" && value != "false" && value != "{}";
   };
+  const bool is_before_0_5 = is_newer_version("0.5.0", version);
+  const bool is_before_0_4 = is_newer_version("0.4.0", version);
   const bool is_0_1 = !mentions(before, "stacks/backups/", "resource");
   const bool is_before_0_3 = !mentions(before, "cluster/", "optional_stacks");
   const bool is_before_9173c602 = !mentions(before, "stacks/applications/", "resource");
   const bool has_containers = is_set("container_network");
   const bool is_shared = !stacks::written_place(files).bucket.empty();
   const std::pair<bool, const char*> duties[] = {
-      {!mentions(before, "stacks/etcd/", "disk_snapshot_minutes"),
-       "Attach the policies of \"terrace permissions\" again."},
+      {is_before_0_5,
+       "Attach the policies of \"terrace permissions all\" again, also the read-only one. Then run \"terrace up "
+       "existing\" and \"terrace roll etcd\". Until then, a worker that dies takes its volumes with it."},
+      {is_before_0_5,
+       "Destroy this cluster only with the new \"terrace down\". Terraform and 0.4.0 leave its kept disks and their "
+       "snapshots."},
+      {is_before_0_5,
+       "A disk that you have attached by hand must be /dev/xvdc, or /dev/xvdb for Docker. A node mounts no other."},
+      {is_before_0_5 && has_containers,
+       "A deploy now stops where it would lose data, drop a restriction, or ignore a variable of the shell. A port on "
+       "127.0.0.1 is no longer published. Run \"terrace apps deploy -dry-run\" for each project: it names the edit."},
+      {is_before_0_5 && has_containers,
+       "A database keeps its image's digest until you change the tag or add -pull=always. A lost volume without a "
+       "backup waits for \"terrace apps volumes create\". \"terrace apps run\" needs -stdin or </dev/null in a pipe. "
+       "Check your scripts."},
+      {is_before_0_5 && is_set("public_https"),
+       "A public service without a health check must listen within ten minutes. The proxy now compresses text, and "
+       "makes its ETag weak. If clients send that in If-Match, add the label terrace.https.compress: \"false\"."},
+      {is_before_0_4 && !written_value(values, "os").value_or("").starts_with("\"fedora"),
+       "Run \"terrace updates hold\" until all nodes have the new agent. On Flatcar, that of 0.3.0 drains its node for "
+       "15 minutes at each try of an update."},
+      {is_before_0_4 && has_containers,
+       "Check which application your deploys of staging have reached: without -name, 0.3.0 could deploy one project "
+       "over another. The next deploy may ask for -name once, or for a line in .dockerignore."},
+      {is_before_0_4 && has_containers,
+       "Pass a build's arguments with -set. Give a service that needs a migration's work a depends_on, and a worker "
+       "that must loop \"restart: always\"."},
+      {is_before_0_4 && has_containers,
+       "With -cluster, -auto-approve -skip-backup needs -allow-data-loss. The output of \"terrace apps run\" no longer "
+       "goes to CloudWatch. Rename a secret of your own that is called like a part of database_url, such as "
+       "database_url.host."},
       {is_before_0_3,
        "An empty argument or option is now an error, and more commands exit with 2 if their operation is not "
        "confirmed. "
