@@ -69,6 +69,7 @@ backups = "@BACKUPS@"
 # containers need.
 # worker_size          = { min = 1, desired = 1, max = 2 }
 # worker_instance_type = "t3.micro"
+# The disks of the system, of images and containers, and of volumes.
 # worker_disk_gib      = { root = 16, docker = 12, data = 100 }
 
 # Runs workers as Spot Instances, preferring the cheapest type that has capacity. The first on_demand_base workers are

@@ -11,7 +11,8 @@ import world
 
 # The stacks of a plain cluster, and all that the platform has.
 FIVE = ("vpc", "s3", "iam", "etcd", "worker")
-ALL = (*FIVE, "admiral", "alarms", "applications", "backups", "cloudtrail", "efs", "elb-ci", "elb-dockerhub", "https", "rds", "route53")
+ALL = (*FIVE, "admiral", "alarms", "applications", "backups", "cloudtrail", "efs", "elb-ci", "elb-dockerhub",
+       "https", "rds", "route53")
 
 # What lets all be made, and taken down again, on the emulated AWS, which knows no backups of file systems.
 EVERYTHING = """
@@ -35,6 +36,12 @@ def node_file(directory, role, name, text):
     return path
 
 
+def use_defaults(directory):
+    """Takes back the values that `terrace new` writes since 0.5.0. `up` then creates no key and no certificates."""
+    path = pathlib.Path(directory, "cluster.tfvars")
+    path.write_text(re.sub(r"(?m)^(optional_stacks|worker_instance_type|worker_disk_gib) ", r"# \1 ", path.read_text()))
+
+
 class Cluster:
     """A cluster directory in a temporary folder, and terrace run in it against `endpoint`."""
 
@@ -43,6 +50,7 @@ class Cluster:
         self.terrace = world.Terrace(self.folder.name, world.environment(endpoint))
         self.terrace("new", "harbor", "-region", world.REGION, "-allow-ssh-cidr", "198.51.100.7/32")
         self.directory = pathlib.Path(self.folder.name, "harbor")
+        use_defaults(self.directory)
         for stack in set(ALL) - set(stacks):
             shutil.rmtree(self.directory / "stacks" / stack)
         if "backups" not in stacks:

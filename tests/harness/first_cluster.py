@@ -10,15 +10,15 @@ class FirstClusterCase(lab.LabCase):
     def follow_the_steps(self) -> None:
         account = new_account.NewAccount()
         self.addCleanup(account.close)
-        account.variables |= {"EDITOR": "true", "TF_CLI_ARGS_up": "-wait"}  # it waits for the nodes as it does on AWS
+        account.variables |= {"TF_CLI_ARGS_up": "-wait"}  # it waits for the nodes as it does on AWS
         account.shell("terrace new harbor")
         account.cwd /= "harbor"
         (block,) = documents.commands("platform/cluster/README.md", "Create the cluster")
-        lines = [line.partition("#")[0].strip() for line in block.script.splitlines()]
-        said = {line: account.shell(line, "yes\n") for line in lines}
-        self.assertIn("Authentication Failure", said["terrace up worker"], "the account's first launch")
-        self.assertIn("The cluster works", said["terrace up worker"])
-        self.assertRegex(said["terrace status"], r"(?m)^Healthy\.")  # a slow run prints its progress first
+        said = account.shell(block.script.strip(), "yes\n")
+        self.assertIn("Authentication Failure", said, "the account's first launch")
+        self.assertIn("The cluster works", said)
+        self.assertEqual(sorted(node["role"] for node in account.all_nodes().values()), ["etcd", "worker"])
+        self.assertRegex(account.shell("terrace status"), r"(?m)^Healthy\.")  # a slow run prints its progress first
         account.shell("terrace apps deploy apps/example")
         self.assertEqual(account.run("exec", "-node=worker-1", "curl", "-sm5", "http://127.0.0.1:8080/"), "hello\n")
         self.assertIn("1 of 1 application ready", account.shell("terrace status -check"))

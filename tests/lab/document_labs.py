@@ -50,12 +50,12 @@ class Operator(lab.LabCase):
         self.shell.run("Renew nodes", 0, answers=APPROVAL)
         until("the running worker has the file", pathlib.Path(worker["disk"], "etc/motd").exists, 120)
 
-        with open(directory / "cluster.tfvars", "a") as values:
-            values.write('worker_instance_type = "t3.small"\n')
+        values = directory / "cluster.tfvars"
+        values.write_text(values.read_text().replace('"t3.small"', '"t3.medium"'))
         self.lab.run("exec", "terrace", "up", "-auto-approve", "worker")
         self.assertIn(worker["id"], self.shell.run("Renew nodes", 1, answers=APPROVAL))
         nodes = json.loads(self.lab.run("exec", "terrace", "nodes", "-json", "worker"))
-        self.assertEqual([node["instance_type"] for node in nodes if node["id"] != worker["id"]], ["t3.small"])
+        self.assertEqual([node["instance_type"] for node in nodes if node["id"] != worker["id"]], ["t3.medium"])
         until("the old worker is terminated", lambda: "worker-1" not in self.lab.nodes("worker"))
 
 

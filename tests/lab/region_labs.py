@@ -1,4 +1,4 @@
-"""The steps for a lost region in docs/guides/backups.md, with the application of the guide, built from source."""
+"""The steps for a lost region in docs/operate/operations.md, with the guide's application, built from source."""
 
 import pathlib
 import tempfile

@@ -38,7 +38,7 @@ class Installed(guide.GuideCase):
 
 
 class Cloned(first_cluster.FirstClusterCase):
-    """Installs the build of this clone, as docs/start/getting-started.md says."""
+    """Installs the build of this clone, as docs/start/install.md says."""
 
     def setUp(self) -> None:
         self.prefix = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="installed-")))

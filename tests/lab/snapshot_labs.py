@@ -12,7 +12,7 @@ WORKER = "worker-1"
 VOLUMES = "/var/lib/docker/volumes"
 SNAPSHOT = f"{VOLUMES}/terrace-dump-shop.snapshot/_data/disk"
 LARGE = f"{VOLUMES}/shop_sqlite/_data/large"
-RESERVE_MIB = 100 * 1024 // 20
+RESERVE_MIB = 2 * 1024
 
 
 class Snapshots(lab.LabCase):

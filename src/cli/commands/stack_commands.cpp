@@ -176,10 +176,9 @@ int up_command(Context& context, const Arguments& arguments) {
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
       "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
       "the swarm has formed. After an interruption, run the same command again to continue.\n\nWithout a name, it "
-      "takes all stacks. If cluster.tfvars sets "
-      "optional_stacks, it takes only those that the values need, and those that exist. It then also checks the "
-      "account "
-      "for new stacks, and creates the SSH key and the certificates of a new cluster.");
+      "takes the stacks that the values need, and those that exist. It also checks the account for new stacks, and "
+      "creates the SSH key and the certificates of a new cluster. If cluster.tfvars lacks optional_stacks, it does "
+      "neither, and takes all stacks.");
   run.add_to(flags, false, true);
   flags.boolean("create-key", &run.creates_key, "Create the SSH key of a new cluster, also without optional_stacks.");
   flags.boolean("skip-checks", &run.skips_checks, "Don't check the account first.");

@@ -132,8 +132,7 @@ std::string listing_entry(const std::string& app, bool has_database) {
 }
 
 std::map<std::string, std::string> site_values(const std::vector<std::string>& apps, bool has_database) {
-  std::map<std::string, std::string> values = {{"optional_stacks", "[]"},
-                                               {"rds_engines", has_database ? R"(["postgres"])" : "[]"}};
+  std::map<std::string, std::string> values = {{"rds_engines", has_database ? R"(["postgres"])" : "[]"}};
   std::vector<std::string> entries;
   entries.reserve(apps.size());
   for (const std::string& app : apps) entries.push_back(listing_entry(app, has_database));

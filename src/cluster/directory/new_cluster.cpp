@@ -21,8 +21,13 @@ namespace {
 
 constexpr std::string_view kClusterFiles = "cluster/";
 constexpr const char* kTlsPolicy = "\"ELBSecurityPolicy-TLS-1-2-2017-01\"";
-// etcd's database has a limit of 2 GiB. The rest is for its log, a defragmentation, a snapshot and a restore.
-constexpr const char* kEtcdDisks = "{ root = 16, docker = 12, data = 16 }";
+// What new clusters get in place of the variables' defaults, on which existing clusters depend.
+constexpr std::pair<const char*, const char*> kNewValues[] = {
+    {"optional_stacks", "[]"},
+    // etcd's database has a limit of 2 GiB. The rest is for its log, a defragmentation, a snapshot and a restore.
+    {"etcd_disk_gib", "{ root = 16, docker = 12, data = 16 }"},
+    {"worker_instance_type", "\"t3.small\""},
+    {"worker_disk_gib", "{ root = 16, docker = 20, data = 30 }"}};
 constexpr std::size_t kShortestName = 3;  // of a trail
 constexpr std::size_t kLongestName = 22;  // a classic load balancer's is 32, and one is called CLUSTER-dockerhub
 
@@ -178,7 +183,7 @@ Checked<std::vector<std::string>> write_cluster(FileSystem& files, const NewClus
   // cluster.tfvars says that the directory is whole, so it is written when all else is.
   std::stable_partition(outputs.begin(), outputs.end(), [](const Output& o) { return o.path != kValuesFile; });
   std::string& values = outputs.back().content;
-  values = with_value(values, "etcd_disk_gib", kEtcdDisks);
+  for (const auto& [name, expression] : kNewValues) values = with_value(values, name, expression);
   for (const auto& [name, expression] : cluster.values) values = with_value(values, name, expression);
   for (const Output& output : outputs) {
     std::string path = join_path(cluster.directory, output.path);

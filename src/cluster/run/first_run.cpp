@@ -101,7 +101,7 @@ Status<> FirstRun::after_approval(ClusterLock* lock) {
   if (options_.creates_certificates)
     TRY(ClusterCertificates(
             directory_, [this](bool is_new) { return passphrase(is_new); }, lock)
-            .create());
+            .create(false));
   return options_.creates_key ? import_ssh_key(directory_) : Status<>();
 }
 

@@ -24,8 +24,9 @@ Status<> ClusterCertificates::take_folder() {
 }
 
 Status<> ClusterCertificates::read_folder() {
-  certificates_.emplace(directory_.files, directory_.loop.clock(), directory_.random,
-                        certificate_owner(directory_.values()));
+  CertificateOwner owner = certificate_owner(directory_.values());
+  owner.wants_site = owner.wants_site || with_site_;
+  certificates_.emplace(directory_.files, directory_.loop.clock(), directory_.random, std::move(owner));
   if (const Status<std::string> read = certificates_->read(); !read)
     return refuse("Cannot read a certificate", read.error());
   local_ = TRY(on_disk("Cannot read a certificate", read_local_certificates(directory_.files)));
@@ -231,7 +232,8 @@ Result<bool> ClusterCertificates::bring_up(bool replaces_root) {
   return has_work;
 }
 
-Result<bool> ClusterCertificates::create() {
+Result<bool> ClusterCertificates::create(bool with_site) {
+  with_site_ = with_site;
   TRY(begin_change("certs create"));
   TRY(catch_up());
   return bring_up();

@@ -30,7 +30,8 @@ class ClusterCertificates {
   // Fails if the version that the stored index names is gone.
   Status<> check_stored() const;
   // These two return whether they have issued a certificate. Without names, renew() takes those that expire soon.
-  Result<bool> create();
+  // Without `with_site`, create() leaves out the site's certificate unless the values ask for its load balancers.
+  Result<bool> create(bool with_site);
   Result<bool> renew(const std::vector<std::string>& names, Renewal how);
   Status<> fetch();
   Status<> remove(Consent consent);
@@ -75,6 +76,7 @@ class ClusterCertificates {
   std::optional<StoredCertificates> stored_;
   std::optional<std::string> bundle_;
   std::string passphrase_;
+  bool with_site_ = false;
 };
 
 }  // namespace terrace::cluster

@@ -8,11 +8,12 @@ import unittest
 
 import documents
 
-README, GUIDE = "README.md", "docs/start/getting-started.md"
-PAGES = (README, GUIDE, "docs/guides/applications.md", "docs/operate/operations.md", "docs/start/moving-in.md")
+README, GUIDE, INSTALL = "README.md", "docs/start/getting-started.md", "docs/start/install.md"
+PAGES = (README, GUIDE, INSTALL, "docs/start/production.md", "docs/start/moving-in.md", "docs/guides/applications.md",
+         "docs/operate/operations.md")
 # These build, test or install terrace itself, so no test can run them. The class Installation checks their text.
 # The README's first site is the guide's.
-NOT_RUN = {(README, "Try it"), (README, "A first site"), (README, "Install"), (GUIDE, "On a Mac")}
+NOT_RUN = {(README, "Try it"), (README, "A first site"), (README, "Install"), (INSTALL, "On a Mac")}
 
 
 def read(path: str) -> str:
@@ -48,7 +49,13 @@ class Blocks(unittest.TestCase):
 
 class FirstSteps(unittest.TestCase):
     def test_the_readme_has_the_guides_commands(self) -> None:
-        self.assertEqual(commands(README, "A first site"), commands(GUIDE, "4. The cluster and the site"))
+        (shown,) = documents.commands(README, "A first site")
+        self.assertEqual([shown.text], [each.text for each in documents.commands(GUIDE, "4. The cluster and the site")])
+
+    def test_the_demo_ends_with_them(self) -> None:
+        printed = read("tools/demo").replace("{CLUSTER}", "harbor").replace("{REGION}", "us-west-2")
+        for command in commands(GUIDE, "4. The cluster and the site"):
+            self.assertIn(f'"{command}"', printed)
 
     def test_a_plain_new_prints_the_steps_of_the_clusters_readme(self) -> None:
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="terrace-"))
@@ -84,7 +91,7 @@ class Installation(unittest.TestCase):
         image = self.file_name("tools/package-image", r"terrace-image-\$\S+\.tar\.gz", "arm64")
         (script,) = re.findall(r"(?m)^script=.*/(\S+)$", read("tools/package-image"))
         expected = [f"docker load --input {image}", f"sudo install {script} /usr/local/bin/terrace"]
-        self.assertEqual(commands(GUIDE, "On a Mac"), expected)
+        self.assertEqual(commands(INSTALL, "On a Mac"), expected)
 
 
 if __name__ == "__main__":

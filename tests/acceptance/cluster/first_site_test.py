@@ -132,9 +132,18 @@ class New(Case):
         self.new("-app=shop", "-alarm-email=none")
         self.assertNotIn("alarm_emails", self.values())
 
-    def test_a_script_without_these_options_gets_no_question_and_all_stacks(self) -> None:
+    def test_a_script_without_these_options_gets_no_question_and_the_small_cluster(self) -> None:
         self.assertEqual(self.on_terminal(*NEW, steps=[])[0], 0)
-        self.assertFalse({"optional_stacks", "allowed_account_ids", "rds_engines"} & self.values().keys())
+        self.assertFalse({"allowed_account_ids", "rds_engines"} & self.values().keys())
+        self.terrace("fmt", "-check", "cluster.tfvars")
+        self.terrace("up", "-auto-approve")
+        self.assertEqual(self.created(), {"vpc", "s3", "backups", "iam", "etcd", "worker"})
+        nodes = json.loads(self.terrace("nodes", "-json"))
+        self.assertEqual(sorted(each["instance_type"] for each in nodes), ["t3.micro", "t3.small"])
+        self.assertEqual(self.values()["worker_disk_gib"], "{ root = 16, docker = 20, data = 30 }")
+        self.assertFalse((self.directory / "certs/site.pem").exists())
+        self.terrace("certs", "create")  # with that, `up all` creates the registry's load balancer, too
+        self.assertTrue((self.directory / "certs/site.pem").exists())
 
 
 class Up(Case):
@@ -142,7 +151,7 @@ class Up(Case):
         self.environment["TERRACE_DNS_SERVER"] = self.moto.set_public_dns({})
         self.new(*SITE)
         code, said = self.on_terminal("up", steps=[(APPROVAL, "no\n")])
-        self.assertEqual((code, "$80 a month" in said), (1, True), said)
+        self.assertEqual((code, "$83 a month" in said), (1, True), said)
         self.assertEqual(self.client("ec2").describe_key_pairs()["KeyPairs"], [])
         self.assertEqual(self.client("ssm").describe_parameters()["Parameters"], [])
 
@@ -243,8 +252,8 @@ class Up(Case):
             return [each["name"] for each in findings if each["level"] != "ok"]
 
         self.new("-app=shop")
-        self.assertEqual(lacking(), ["workers", "etcd", "memory", "memory", "alarms", "states", "backups"])
-        self.add_values('worker_size = { desired = 2 }\netcd_size = 3\nworker_instance_type = "t3.small"\n')
+        self.assertEqual(lacking(), ["workers", "etcd", "memory", "alarms", "states", "backups"])
+        self.add_values('worker_size = { desired = 2 }\netcd_size = 3\n')
         self.add_values('alarm_emails = ["ops@example.com"]\n')
         self.assertEqual(lacking(), ["memory", "alarms", "states", "backups"])
 

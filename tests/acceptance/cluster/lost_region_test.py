@@ -1,4 +1,4 @@
-"""Follows "A lost region" of docs/guides/backups.md up to the restore, which lab/LostRegion takes from there."""
+"""Follows "A region is down" of docs/operate/operations.md up to the restore. lab/LostRegion goes on from there."""
 
 import unittest
 from typing import Any

@@ -3,8 +3,10 @@
 import contextlib
 import gzip
 import io
+import itertools
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import tarfile
@@ -78,6 +80,12 @@ class Upgrade(unittest.TestCase):
         expected = expected.replace('backups = { schedule = "@daily", keep = 14 }', "backups = null")
         disks = "{ root = 16, docker = 12, data = %d }"
         expected = expected.replace(f"etcd_disk_gib = {disks % 16}", f"# etcd_disk_gib      = {disks % 100}")
+        for new_value, default in (
+            ("optional_stacks = []", "# optional_stacks = null"),
+            ('worker_instance_type = "t3.small"', '# worker_instance_type = "t3.micro"'),
+            ("worker_disk_gib = { root = 16, docker = 20, data = 30 }", f"# worker_disk_gib      = {disks % 100}"),
+        ):
+            expected = expected.replace(new_value, default)
         for value in ("10.240.0.0/13", "ELBSecurityPolicy-TLS-1-2-2017-01"):
             expected = expected.replace(f'"{value}"', "null")
         self.assertEqual(upgraded.pop(values).decode(), expected)
@@ -109,6 +117,25 @@ class Upgrade(unittest.TestCase):
         for version in "0.3.0", "0.4.0":
             self.edit_record(lambda record, it=version: record.update({".terrace/version": it, "gone.tf": ""}))
             self.assertEqual("dd200da5" in self.terrace("upgrade", "-dry-run"), version == "0.3.0")
+
+    def duties_after(self, version):
+        self.edit_record(lambda record: record.update({".terrace/version": version, "gone.tf": ""}))
+        notes = " ".join(self.terrace("upgrade", "-dry-run").partition("\nFiles:\n")[0].split())
+        return {note.strip() for note in notes.split("* ")[1:] if "dd200da5" not in note}
+
+    def test_each_release_has_its_duties(self):
+        """A directory has recorded its release since 0.3.0."""
+        self.terrace("upgrade", "-auto-approve")
+        self.change("cluster.tfvars", "container_network = null", 'container_network = "10.240.0.0/13"')
+        changelog = (world.ROOT / "CHANGELOG.md").read_text()
+        sections = dict(re.findall(r"(?ms)^## (\d\S+)\n(.*?)(?=^## |\Z)", changelog))
+        releases = list(sections)
+        self.assertEqual(releases[0], json.loads(self.terrace("version", "-json"))["terrace_version"])
+        self.assertEqual(self.duties_after(releases[0]), set())
+        for release, before in itertools.pairwise(releases[: releases.index("0.3.0") + 1]):
+            with self.subTest(release):
+                added = self.duties_after(before) - self.duties_after(release)
+                self.assertEqual(bool(added), "### You must act" in sections[release], "see upgrade_duties.cpp")
 
     def test_a_directory_of_a_newer_release_stays(self):
         self.terrace("upgrade", "-auto-approve")

@@ -107,7 +107,7 @@ int create_command(Context& context, const Arguments& arguments) {
               "encrypted with a passphrase. Enter it when asked, or set TERRACE_CA_PASSPHRASE.");
   flags.boolean("json", &json, "Print the certificates as JSON at the end.");
   if (auto code = context.parse(flags, arguments)) return *code;
-  return issue(context, json, [](cluster::ClusterCertificates& certs) { return certs.create(); });
+  return issue(context, json, [](cluster::ClusterCertificates& certs) { return certs.create(true); });
 }
 
 int renew_command(Context& context, const Arguments& arguments) {

@@ -51,17 +51,10 @@ std::string costs_in(Context& context, const std::string& directory) {
   const stacks::StackGraph graph = stacks::find_stacks(context.files, access.backends).value;
   const cluster::Values values = cluster::read_values(context.files, graph, {}).value;
   std::filesystem::current_path(here);
-  const auto total = [&](const std::vector<std::string>& names) {
-    return cluster::monthly_costs(values, graph.select(names, false, false).value, true).total();
-  };
   std::vector<std::string> wanted = graph.order();
   std::erase_if(wanted, [&](const std::string& stack) { return !cluster::asks_for_stack(values, stack); });
-  const std::string costs =
-      cluster::chooses_stacks(values)
-          ? fmt::format("${:.0f} a month", total(wanted))
-          : fmt::format(R"(${:.0f} a month after "terrace up worker", and about ${:.0f} after "terrace up all")",
-                        total({"worker"}), total(wanted));
-  return fmt::format("On AWS, the cluster costs about {} (prices of {}, without traffic).\n\n", costs,
+  return fmt::format("On AWS, the cluster costs about ${:.0f} a month (prices of {}, without traffic).\n\n",
+                     cluster::monthly_costs(values, graph.select(wanted, false, false).value, true).total(),
                      cluster::kPricesOf);
 }
 
@@ -69,18 +62,6 @@ Status<> check_target(Context& context, const std::string& directory, const std:
   const Diagnostics diagnostics = cluster::check_new_cluster(context.files, {directory, name, "", {}, {}});
   context.show(diagnostics);
   return cluster::shown_unless(!diagnostics.has_errors());
-}
-
-std::string next_steps(const std::string& directory, bool is_site) {
-  return fmt::format(
-      "Next:\n  cd {}\n{}", shell_argument(directory),
-      is_site ? "  terrace up\n"
-              : "  $EDITOR cluster.tfvars     # set the values at the top\n"
-                "  terrace keys create        # create an SSH key for the nodes\n"
-                "  terrace certs create       # create a CA and certificates for etcd\n"
-                "  terrace doctor worker      # check credentials, permissions and quotas\n"
-                "  terrace up worker          # create etcd and the workers; \"terrace up all\" creates everything\n"
-                "  terrace status             # show whether the cluster is healthy\n");
 }
 
 // Warns if the name of a sibling cluster overlaps: an operator's policy covers everything named CLUSTER-*.
@@ -105,11 +86,11 @@ void warn_of_neighbours(const Context& context, const std::string& directory, co
 int new_command(Context& context, const Arguments& arguments) {
   std::string region;
   std::vector<std::string> cidrs;
-  Flags flags(
-      "new [options] NAME",
-      "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile.\n\n"
-      "With -domain, -app or -database, \"terrace up\" creates only what those need, and no other command comes "
-      "before it. terrace then looks at the account, and on a terminal asks for what is missing.");
+  Flags flags("new [options] NAME",
+              "Writes a cluster directory called NAME: stacks, modules, cluster.tfvars, README and Makefile. There, "
+              "\"terrace up\" creates one etcd node and one worker.\n\n"
+              "-domain, -app and -database add what a site needs. terrace then looks at the account, and on a terminal "
+              "asks for what is missing.");
   NewSite site(context);
   site.add_to(flags);
   flags.text("region", &region, "REGION", "The AWS region. Defaults to AWS_REGION, or us-west-2.");
@@ -183,7 +164,8 @@ int new_command(Context& context, const Arguments& arguments) {
     context.print(sentence + "\n\n");
   warn_of_neighbours(context, directory, cluster);
   for (const std::string& remark : site.remarks()) context.print(remark + "\n\n");
-  context.print(costs_in(context, directory) + next_steps(directory, is_site));
+  context.print(costs_in(context, directory) +
+                fmt::format("Next:\n  cd {}\n  terrace up\n", shell_argument(directory)));
   return 0;
 }
 

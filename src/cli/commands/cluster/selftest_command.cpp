@@ -126,13 +126,15 @@ class Selftest {
     cluster::Values values;
     values.all["public_https"] = lang::Value::boolean(true);
     // A worker that takes over a data disk leaves its own for a while, so each counts twice.
-    values.all["worker_disk_gib"] = lang::Value::object({{"data", lang::Value::number(lang::Number(int64_t{200}))}});
+    const auto gib = [](int64_t size) { return lang::Value::number(lang::Number(size)); };
+    values.all["worker_disk_gib"] = lang::Value::object({{"docker", gib(20)}, {"data", gib(60)}});
+    values.all["worker_instance_type"] = lang::Value::string("t3.small");
     const double dollars = cluster::monthly_costs(values, priced, true).total() / kHoursOfAMonth;
     const std::string text = fmt::format(
         "The self-test creates the cluster {} in {}, account {}:\n"
         "  a VPC, buckets, IAM roles, a private DNS zone, alarms and an Instance Connect Endpoint\n"
         "  two image repositories and two log groups\n"
-        "  up to {} t3.micro nodes, two load balancers, and two db.t3.micro databases\n"
+        "  up to {} nodes, t3.micro and t3.small, two load balancers, and two db.t3.micro databases\n"
         "  up to two spare data disks, and their snapshots\n"
         "It costs about ${:.2f} an hour (prices of {}).\nIt removes everything at the end, also after a failed check.\n"
         "Only AWS's service-linked roles stay, which cost nothing.\n",

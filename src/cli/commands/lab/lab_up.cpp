@@ -381,6 +381,7 @@ class Up {
     text = cluster::with_value(text, "worker_size",
                                fmt::format("{{ min = 0, desired = {}, max = {} }}", options_.workers,
                                            std::max(options_.workers, kMaxLabWorkers)));
+    text = cluster::with_value(text, "optional_stacks", "null");  // a lab starts without keys and certificates
     const bool is_flatcar = options_.os == "flatcar";
     if (!is_flatcar) text = cluster::with_value(text, "os", json_text(options_.os));
     text = cluster::with_value(text, "image_id", json_text(is_flatcar ? lab::kFlatcarImage : lab::kFedoraImage));
