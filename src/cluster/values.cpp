@@ -140,7 +140,10 @@ Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
         config::collect_variables(files, root, variable_sources(stack, environment, options), result.value.sources);
     // What is wrong with a value that every stack declares is said once.
     if (!result.diagnostics.has_errors()) result.diagnostics.append(std::move(given.diagnostics));
-    for (auto& [variable, value] : given.value) result.value.all.emplace(variable, std::move(value));
+    for (auto& [variable, value] : given.value) {
+      result.value.stated.insert(variable);
+      result.value.all.emplace(variable, std::move(value));
+    }
     for (const auto& [variable, declared] : root.variables) {
       if (declared.default_value) result.value.all.emplace(variable, *declared.default_value);
     }

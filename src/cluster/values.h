@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@ struct Values {
   std::string profile;                           // empty: as the environment says
   std::vector<std::string> allowed_account_ids;  // empty: every account
   std::map<std::string, lang::Value> all;        // of every variable that a stack declares, defaults included
+  std::set<std::string> stated;                  // the names of those that are not left to their defaults
   std::vector<SourceFilePtr> sources;            // the files with values: what diagnostics about them point into
   // Of values that no stack declares: errors for options and for names that are nearly a variable's, else warnings.
   Diagnostics unused;

@@ -23,6 +23,17 @@ Finding memory_finding(const Values& values, const std::string& role) {
                 fmt::format("Set {}_instance_type = \"t3.small\" or larger, and run \"terrace up -roll\".", role));
 }
 
+Finding etcd_finding(const Values& values) {
+  constexpr int kZonesForQuorum = 3;
+  const auto members = static_cast<int>(values.number("etcd_size", 1));
+  const auto zones = static_cast<int>(values.number("zone_count", kZonesForQuorum));
+  const std::string text = "etcd has " + count_text(members, "member");
+  if (members > 1 && zones < kZonesForQuorum)
+    return judged("etcd", false, text + " in " + count_text(zones, "zone"),
+                  "To survive the loss of a zone, set zone_count = 3.");
+  return judged("etcd", members > 1, text, "To survive the loss of one, set etcd_size = 3.");
+}
+
 Finding alarms_finding(Directory& directory) {
   if (directory.values().texts("alarm_emails").empty())
     return judged("alarms", false, "nobody is told of an outage", R"(Set alarm_emails = ["ops@example.com"].)");
@@ -47,13 +58,11 @@ std::vector<Finding> examine_for_production(Directory& directory) {
   const Values& values = directory.values();
   const char* size = values.flag("worker_size", "automatic") ? "min" : "desired";
   const auto workers = static_cast<int>(values.number("worker_size", size, 1));
-  const auto members = static_cast<int>(values.number("etcd_size", 1));
   const bool is_shared = !stacks::written_place(directory.files).bucket.empty();
   const bool has_passphrase = directory.files.exists(kPassphraseFile);
   return {judged("workers", workers > 1, "the cluster has " + count_text(workers, "worker"),
                  "To survive the loss of one, set worker_size = { min = 2, desired = 2, max = 3 }."),
-          judged("etcd", members > 1, "etcd has " + count_text(members, "member"),
-                 "To survive the loss of one, set etcd_size = 3."),
+          etcd_finding(values),
           memory_finding(values, "etcd"),
           memory_finding(values, "worker"),
           alarms_finding(directory),

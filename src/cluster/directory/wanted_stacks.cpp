@@ -3,8 +3,19 @@
 #include <algorithm>
 
 #include "cluster/directory/new_cluster.h"
+#include "lang/members.h"
 
 namespace terrace::cluster {
+
+namespace {
+
+std::span<const lang::Value> listed_values(const Values& values) {
+  const auto listed = values.all.find("applications");
+  if (listed == values.all.end() || !listed->second.has_content()) return {};
+  return listed->second.elements();
+}
+
+}  // namespace
 
 bool is_platform_stack(const std::string& name) {
   return std::ranges::any_of(platform_files(), [prefix = "stacks/" + name + "/"](const EmbeddedFile& file) {
@@ -28,12 +39,14 @@ bool asks_for_stack(const Values& values, const std::string& stack) {
   if (stack.starts_with("elb-") && std::ranges::count(balancers, stack.substr(4)) > 0) return true;
   if (stack == "admiral") return !balancers.empty();
   if (stack == "alarms") return !values.texts("alarm_emails").empty();
-  if (stack == "applications") {
-    const auto listed = values.all.find(stack);
-    return listed != values.all.end() && listed->second.has_content() && listed->second.length() > 0;
-  }
+  if (stack == "applications") return !listed_values(values).empty();
   if (stack == "https") return values.flag("public_https");
-  if (stack == "rds") return !values.texts("rds_engines").empty();
+  if (stack == "rds") {
+    // By default rds_engines has both engines, which only `up all` and `up rds` mean.
+    const auto has_database = [](const lang::Value& entry) { return lang::truth_of(entry, "database"); };
+    return !values.texts("rds_engines").empty() &&
+           (values.stated.contains("rds_engines") || std::ranges::any_of(listed_values(values), has_database));
+  }
   if (stack == "route53") return !values.text("domain").empty();
   return stack == "worker" || !is_platform_stack(stack);
 }

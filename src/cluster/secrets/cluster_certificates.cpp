@@ -232,8 +232,8 @@ Result<bool> ClusterCertificates::bring_up(bool replaces_root) {
   return has_work;
 }
 
-Result<bool> ClusterCertificates::create(bool with_site) {
-  with_site_ = with_site;
+Result<bool> ClusterCertificates::create(bool for_all_stacks) {
+  with_site_ = for_all_stacks && (!directory_.was_created("etcd") || directory_.was_created("elb-dockerhub"));
   TRY(begin_change("certs create"));
   TRY(catch_up());
   return bring_up();

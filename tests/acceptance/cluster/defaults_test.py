@@ -61,6 +61,8 @@ class Defaults(unittest.TestCase):
             r"complete!.*The last snapshot of each database stays.* --db-snapshot-identifier "
             r"harbor-mysql-final-[0-9a-f]{8}",
         )
+        self.assertIn("terrace keys delete", output)
+        self.terrace("keys", "delete", "-auto-approve")
         self.assertEqual(world.added(world.inventory(self.moto.endpoint), self.before), {})
         self.assertEqual(world.session(self.moto.endpoint)("rds").describe_db_instances()["DBInstances"], [])
         self.assertEqual({kind: found for kind, found in world.in_states(self.directory).items() if found}, {})

@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 import unittest
 
+import cluster
 import mock_buildx
 import world
 
@@ -141,9 +142,22 @@ class New(Case):
         nodes = json.loads(self.terrace("nodes", "-json"))
         self.assertEqual(sorted(each["instance_type"] for each in nodes), ["t3.micro", "t3.small"])
         self.assertEqual(self.values()["worker_disk_gib"], "{ root = 16, docker = 20, data = 30 }")
+        self.terrace("certs", "create")
         self.assertFalse((self.directory / "certs/site.pem").exists())
-        self.terrace("certs", "create")  # with that, `up all` creates the registry's load balancer, too
-        self.assertTrue((self.directory / "certs/site.pem").exists())
+
+    def test_a_plain_cluster_costs_what_the_manual_says_and_gets_a_server_for_a_database(self) -> None:
+        self.assertIn("about $39 a month", self.new())
+        self.assertNotIn("aws_db_instance", self.terrace("plan"))
+        self.add_values("applications = { shop = { database = true } }\n")
+        self.assertIn("aws_db_instance", self.terrace("plan"))
+
+    def test_the_steps_of_0_4_still_create_everything(self) -> None:
+        self.new()
+        self.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"
+        self.terrace("certs", "create")
+        plan = self.terrace("plan", "all")
+        for words in 'aws_db_instance.this["mysql"]', '"harbor-dockerhub"', "about $158 a month":
+            self.assertIn(words, plan)
 
 
 class Up(Case):
@@ -223,6 +237,7 @@ class Up(Case):
 
     def test_make_and_a_later_domain(self) -> None:
         self.new()
+        cluster.use_defaults(self.directory)
         make = ["make", f"TERRACE={self.terrace.program}", "ARGS=-auto-approve"]
         said = subprocess.check_output(make, cwd=self.directory, env=self.environment, text=True)
         made, listed = (each.splitlines()[-1].split() for each in (said, self.terrace("nodes", "worker")))
@@ -256,6 +271,8 @@ class Up(Case):
         self.add_values('worker_size = { desired = 2 }\netcd_size = 3\n')
         self.add_values('alarm_emails = ["ops@example.com"]\n')
         self.assertEqual(lacking(), ["memory", "alarms", "states", "backups"])
+        self.add_values("zone_count = 2\n")
+        self.assertEqual(lacking(), ["etcd", "memory", "alarms", "states", "backups"])
 
 
 class Listing(Case):
