@@ -2,13 +2,13 @@
 
 #include <map>
 
-#include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/reachable.h"
 #include "compose/https_label.h"
+#include "compose/warnings.h"
 
 namespace terrace::inline app {
 
@@ -69,19 +69,24 @@ std::set<std::string> services_that_finish(const Composition& composition) {
 }
 
 std::vector<std::string> cut_grace_warnings(const Composition& composition, bool has_spot) {
-  std::vector<std::string> warnings;
+  compose::Warnings warnings;
+  const char* limit =
+      has_spot ? "AWS ends a Spot worker two minutes after its notice" : "a roll or a reboot waits only for an hour";
   for (const auto& [name, service] : read_services(composition)) {
     if (service.stop_grace <= (has_spot ? kSpotNotice : kLongestDrain)) continue;
-    warnings.push_back(fmt::format("{} has a stop_grace_period of {}, but {}. Make its work safe to repeat.", name,
-                                   elapsed_text(service.stop_grace),
-                                   has_spot ? "AWS ends a Spot worker two minutes after its notice"
-                                            : "a roll or a reboot waits only for an hour"));
+    warnings.add(
+        {compose::Weight::kDiffers,
+         "[{who} {has|have} a stop_grace_period of {what}], but {also}. Make {its|their} work safe to repeat."},
+        {name, {elapsed_text(service.stop_grace)}, "", {limit}});
   }
-  return warnings;
+  return warnings.texts();
 }
 
 std::vector<std::string> behind_proxy_warnings(const Composition& composition) {
   static const RE2 kProxy("nginx|openresty|caddy|haproxy|httpd:|httpd$|envoy");
+  // A proxy passes no request to these, and two copies of them must not run at once.
+  static const RE2 kStore(R"((?:.*/)?(?:postgres(?:ql)?|postgis|mysql|mariadb|mongo|redis|)"
+                          R"(valkey|memcached|elasticsearch|rabbitmq)(?:[:@].*)?)");
   const AppServices services = read_services(composition);
   const ServiceNeeds needs = needs_in(composition, services);
   std::map<std::string, std::string> proxies;  // by the program behind them
@@ -89,16 +94,18 @@ std::vector<std::string> behind_proxy_warnings(const Composition& composition) {
     if (!service.is_public() || !RE2::PartialMatch(name + " " + service.image, kProxy)) continue;
     for (const std::string& other : needs.at(name)) proxies.emplace(other, name);
   }
-  std::vector<std::string> warnings;
+  compose::Warnings warnings;
   for (const auto& [name, proxy] : proxies) {
     const AppService& service = services.at(name);
-    if (service.starts_first || service.is_idle() || service.is_job()) continue;
-    warnings.push_back(
-        fmt::format("{0} stops before its new task starts, so requests through {1} fail in each deploy of it. If two "
-                    "copies of {0} may run at once, give it a healthcheck and deploy.update_config.order: start-first.",
-                    name, proxy));
+    if (service.starts_first || service.is_idle() || service.is_job() || RE2::FullMatch(service.image, kStore))
+      continue;
+    warnings.add({compose::Weight::kAdvice,
+                  "{who} {stops before its new task starts|stop before their new tasks start}, so requests through "
+                  "{what} fail in each deploy of {it|them}. If two copies of {it|one} may run at once, give it a "
+                  "healthcheck and deploy.update_config.order: start-first."},
+                 {name, {proxy}});
   }
-  return warnings;
+  return warnings.texts();
 }
 
 }  // namespace terrace::inline app

@@ -16,10 +16,10 @@ inline constexpr Duration kLongestDrain = std::chrono::hours(1);
 // are stopped first, so that the site stays up while a queue's worker finishes its job.
 std::set<std::string> services_that_finish(const Composition& composition);
 
-// Returns a warning for each stop_grace_period that a node which leaves can't keep.
+// Returns one warning of the stop_grace_periods that a node which leaves can't keep.
 std::vector<std::string> cut_grace_warnings(const Composition& composition, bool has_spot);
 
-// Returns a warning for each program that stops first behind the project's own proxy.
+// Returns one warning of the programs that stop first behind the project's own proxy.
 std::vector<std::string> behind_proxy_warnings(const Composition& composition);
 
 }  // namespace terrace::inline app

@@ -80,7 +80,11 @@ void take_build_secrets(Project& project, const std::string& service, const Json
 class BuildReach {
  public:
   BuildReach(const Project& project, const std::string& service, Build& build, LocalFiles& local)
-      : project_(project), user_(fmt::format("The build of {} reads", service)), build_(build), local_(local) {}
+      : project_(project),
+        service_(service),
+        user_(fmt::format("The build of {} reads", service)),
+        build_(build),
+        local_(local) {}
 
   void judge() {
     const Json& definition = build_.definition;
@@ -100,19 +104,17 @@ class BuildReach {
   }
 
  private:
-  void warn(std::string warning) {
-    if (!warning.empty()) build_.warnings.push_back(to_utf8(std::move(warning)));
-  }
-
   // These two return whether the path is inside of the project.
   bool judge_path(const std::string& path) {
     if (path.empty()) return true;
-    warn(judge_files(WayOut::kOther, {{shown_path(path), local_.privacy_of_place(path)}}, user_,
-                     "Remove it from \"build\"."));
+    judge_files(WayOut::kOther, {{shown_path(path), local_.privacy_of_place(path)}}, user_,
+                "Remove it from \"build\".");
     const std::string outside = local_.place_outside(path);
     if (!outside.empty())
-      warn(fmt::format("{} {}, which is outside of the project. If it should, add -upload={}.", user_, shown_path(path),
-                       shell_argument(outside)));
+      build_.warnings.add(
+          {Weight::kExposes,
+           "The build of {who} reads {what}, which {what:is|are} outside of the project. If it should, add {also}."},
+          {service_, {shown_path(path)}, "", {"-upload=" + shell_argument(outside)}});
     return outside.empty();
   }
 
@@ -122,12 +124,19 @@ class BuildReach {
       if (secret.contains("file")) secrets.push_back(text_at(secret, "file"));
     }
     const LocalContext context = local_.look_at_context(path, dockerfile, secrets);
-    warn(judge_files(WayOut::kBuildContext, context.files, fmt::format("The build context {} has", shown_path(path)),
-                     "A Dockerfile can copy each file of its context into the image. " + context.remedy));
+    const std::string faults =
+        judge_files(WayOut::kBuildContext, context.files, fmt::format("The build context {} has", shown_path(path)),
+                    "A Dockerfile can copy each file of its context into the image. " + context.remedy);
+    if (!faults.empty())
+      build_.warnings.add({Weight::kExposes,
+                           "The build {context|contexts} [{who} {has|have} {what}]. A Dockerfile can copy each file of "
+                           "its context into the image. {also}"},
+                          {shown_path(path), {faults}, "", {context.remedy}});
     return judge_path(path);
   }
 
   const Project& project_;
+  const std::string& service_;
   const std::string user_;
   Build& build_;
   LocalFiles& local_;
@@ -144,9 +153,10 @@ void drop_unset_arguments(const std::string& name, Build& build) {
     argument.erase(std::min(argument.find_first_of(" \t:"), argument.size()));  // a value may follow
   }
   if (!unset.empty())
-    build.warnings.push_back(
-        fmt::format("{} is built without {}, which neither .env nor -set sets. A build gets no variable of your shell.",
-                    name, joined(unset)));
+    build.warnings.add({Weight::kDiffers,
+                        "[{who} {is|are} built without {what}], which neither .env nor -set sets. A build gets no "
+                        "variable of your shell."},
+                       {name, unset});
 }
 
 DockerfileSigns signs_in(const std::string& dockerfile) {
@@ -184,9 +194,7 @@ Build checked_build(Project& project, const std::string& name, Json definition, 
     build.problem = problem;
     if (build.image.empty()) project.problems.add(problem);
   }
-  for (const std::string& warning : build.warnings) {
-    if (build.image.empty() && std::ranges::count(project.warnings, warning) == 0) project.warnings.push_back(warning);
-  }
+  if (build.image.empty()) project.warnings.merge(build.warnings);
   return build;
 }
 
@@ -207,7 +215,8 @@ void ignore_build(Project& project, const std::string& name, const std::string& 
   if (image.empty())
     return project.problems.add({name + " has \"build\" but no \"image\"",
                                  "Nodes do not build images. Deploy the application with \"terrace apps deploy\"."});
-  project.warnings.push_back(fmt::format("{} runs {} as it was pushed: nodes do not build images.", name, image));
+  project.warnings.add({Weight::kDiffers, "[{who} {runs|run} {what} as it was pushed]: nodes do not build images."},
+                       {name, {image}});
 }
 
 }  // namespace
@@ -235,11 +244,12 @@ void take_builds(Project& project, LocalFiles* local) {
     if (builder != builders.end()) project.builds.services.emplace(name, project.builds.services.at(builder->second));
   }
   for (const auto& [name, build] : project.builds.services) {
-    const std::string context = text_at(build.definition, "context");
-    project.translations.push_back(build.image.empty()
-                                       ? fmt::format("{}: its image is built from {}", name, shown_path(context))
-                                       : fmt::format("{}: it runs {} if that can be pulled, and is else built from {}",
-                                                     name, build.image, shown_path(context)));
+    if (build.image.empty()) {
+      project.warnings.add({Weight::kTranslation, "A deploy builds {who}."}, {name});
+    } else {
+      project.warnings.add({Weight::kTranslation, "A deploy builds [{who}, unless {what} can be pulled]."},
+                           {name, {build.image}});
+    }
   }
   remove_build_secrets(project);
 }

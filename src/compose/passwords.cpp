@@ -12,9 +12,9 @@ namespace terrace::compose {
 bool is_password(std::string_view name, std::string_view value) {
   // As in MYSQL_RANDOM_ROOT_PASSWORD=yes.
   if (value.empty() || has_word("0 1 true false yes no", ascii_lower(value)) || is_reference(value)) return false;
-  const std::string upper = ascii_upper(name);
-  return upper.ends_with("PASSWORD") || upper.ends_with("SECRET") || upper.ends_with("SECRET_KEY") ||
-         upper.ends_with("TOKEN");
+  static const RE2 kName(R"((?i)(?:password|secret|secret_key|secret_key_base|token|app_key|(?:db|smtp|mail)_pass)$)",
+                         RE2::Latin1);
+  return RE2::PartialMatch({name.data(), name.size()}, kName);
 }
 
 bool may_be_password(std::string_view name, std::string_view value) {

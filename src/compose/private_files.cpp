@@ -65,12 +65,11 @@ std::string judge_files(WayOut way, const std::vector<PrivateFile>& files, const
     const char* risk = file.privacy == Privacy::kOfCluster ? "Such a file gives access to the whole cluster. " : "";
     throw AppProblem{user + " " + warned.back(), risk + remedy};
   }
-  if (warned.empty()) return {};
   if (const size_t count = warned.size(); count > kMaxNamedFiles) {
     warned.resize(kMaxNamedFiles);
     warned.push_back(fmt::format("and {} more", count - kMaxNamedFiles));
   }
-  return fmt::format("{} {}. {}", user, joined(warned, "; "), remedy);
+  return joined(warned, "; ");
 }
 
 }  // namespace terrace::compose

@@ -31,8 +31,8 @@ struct PrivateFile {
 // Returns what a file's name and content tell.
 Privacy privacy_of(const std::string& path, const std::string& text);
 
-// Throws AppProblem if a file must not leave that way. Otherwise returns a warning, or an empty string. `user` begins
-// the message, as in "web mounts", and `remedy` ends it.
+// Throws AppProblem if a file must not leave that way. `user` begins its message, as in "web mounts", and
+// `remedy` ends it. Otherwise returns the files to warn of, as in "./a, which git ignores", or an empty string.
 std::string judge_files(WayOut way, const std::vector<PrivateFile>& files, const std::string& user,
                         const std::string& remedy);
 

@@ -164,7 +164,8 @@ class ProjectReader {
     project_.places = loader_.places();
   }
 
-  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+  void warn(Cause cause, Occurrence occurrence) { project_.warnings.add(cause, std::move(occurrence)); }
+  void note(std::string sentence) { project_.warnings.add_whole(Weight::kNote, std::move(sentence)); }
 
   void read_dot_env(const std::string& path, const Scope& outer, Scope& scope) {
     if (folder_.has(path)) folder_.read_variables(path, project_.name, loader_.lookup_in(outer), scope.own);
@@ -192,20 +193,19 @@ class ProjectReader {
     std::vector<std::string> files = named.empty() ? listed_files() : options_.files;
     const bool is_chosen = !files.empty();
     if (!named.empty() && !setting("COMPOSE_FILE").empty())
-      project_.remark(fmt::format("COMPOSE_FILE is not used, because the command names {}.", named));
+      note(fmt::format("COMPOSE_FILE is not used, because the command names {}.", named));
     for (const FileNames* names : {&kMainFiles, &kOverrideFiles}) {
       std::string first;
       for (const std::string name : *names) {
         if (!folder_.has(name)) continue;
         if (is_chosen) {
           if (names == &kOverrideFiles && std::find(files.begin(), files.end(), name) == files.end())
-            project_.remark(
-                fmt::format("{} is not used, because {}.", name,
-                            named.empty() ? "COMPOSE_FILE does not name it" : "the command names " + named));
+            note(fmt::format("{} is not used, because {}.", name,
+                             named.empty() ? "COMPOSE_FILE does not name it" : "the command names " + named));
         } else if (first.empty()) {
           files.push_back(first = name);
         } else {
-          warn(fmt::format("{} is not used, because the folder also has {}.", name, first));
+          warn({Weight::kDiffers, "[{who} {is|are} not used, because the folder also has {what}]."}, {name, {first}});
         }
       }
       if (files.empty())
@@ -220,7 +220,7 @@ class ProjectReader {
   void warn_of_settings() {
     const auto warn_of_name = [&](const std::string& title, const std::string& where) {
       if (!title.empty() && app_name_of(title) != project_.name && !first_gap(title))
-        project_.remark(fmt::format("The application is called {}: {} is not used.", project_.name, where));
+        note(fmt::format("The application is called {}: {} is not used.", project_.name, where));
     };
     const std::string title = text_at(project_.document, "name");
     if (!dot_env_.own.contains(kNameVariable)) warn_of_name(title, fmt::format("name: {} in the file", title));
@@ -229,8 +229,9 @@ class ProjectReader {
     for (const auto& [name, value] : dot_env_.own) {
       if (name == kNameVariable) {
         warn_of_name(value, "COMPOSE_PROJECT_NAME in .env");
-      } else if (name == "COMPOSE_ENV_FILES" || name == "COMPOSE_DISABLE_ENV_FILE" || platform_.own.contains(name)) {
-        warn(fmt::format("{} in .env is not used.", name));
+      } else if (platform_.own.contains(name) ? name.starts_with("TERRACE_")  // the user has overridden any other
+                                              : name == "COMPOSE_ENV_FILES" || name == "COMPOSE_DISABLE_ENV_FILE") {
+        warn({Weight::kDiffers, "{who} in .env {is|are} not used."}, {name});
       }
     }
   }
@@ -248,7 +249,9 @@ class ProjectReader {
                                  return selected.contains(profile.get<std::string>());
                                });
       if (!is_selected)
-        project_.remark(name + " is skipped, because COMPOSE_PROFILES in .env selects none of its profiles.");
+        warn({Weight::kNote,
+              "{who} {is|are} skipped, because COMPOSE_PROFILES in .env selects none of {its|their} profiles."},
+             {name});
       service.erase("profiles");
       (is_selected ? kept : skipped)[name] = std::move(service);
     }
@@ -308,7 +311,9 @@ class ProjectReader {
       const std::string path = text_at(each, "path");
       if (!each.value("required", true) && !folder_.has(path)) {
         if (path.find_first_of("/~") == 0 || path.starts_with("../"))
-          warn(fmt::format("{} runs without {}, which is not in the application's folder.", name, path));
+          warn({Weight::kBreaks,
+                "{who} {runs|run} without {what}, which {what:is|are} not in the application's folder."},
+               {name, {path}});
         continue;
       }
       const EnvFormat format = text_at(each, "format") == "raw" ? EnvFormat::kRaw : EnvFormat::kCompose;
@@ -324,8 +329,8 @@ class ProjectReader {
     const size_t more = unset.size() - std::min(unset.size(), kUnsetNamesShown);
     unset.resize(unset.size() - more);
     if (!unset.empty())
-      project_.remark(fmt::format("{} runs without {}{}, which .env does not set.", name, joined(unset),
-                                  more == 0 ? "" : fmt::format(" and {} more", more)));
+      warn({Weight::kNote, "[{who} {runs|run} without {what}], which .env does not set."},
+           {name, {joined(unset) + (more == 0 ? "" : fmt::format(" and {} more", more))}});
     service.erase("environment");
     deployed_.insert(variables.begin(), variables.end());
     if (!variables.empty()) service["environment"] = variables;
@@ -358,21 +363,26 @@ class ProjectReader {
   }
 
   // `file` is empty for a config with its own content.
-  void judge_config(const std::string& subject, const std::string& file, const std::string& text) {
+  void judge_config(const std::string& key, const std::string& file, const std::string& text) {
+    const std::string subject = "The config " + key;
     if (is_reference(text)) throw AppProblem{subject + " is an invalid secret:// reference", kReferenceAdvice};
-    if (has_reference(text)) warn(unfilled_reference_warning(subject));
+    if (has_reference(text)) warn(kUnfilledReference, {subject});
     Privacy privacy = privacy_of(file, text);
     try {
       if (privacy == Privacy::kNone && !file.empty() && options_.local != nullptr &&
           options_.local->look_at(file).files.empty())
         privacy = Privacy::kIgnored;
     } catch (const AppProblem& unknown) {
-      warn(fmt::format("{} may be private: {}.", subject, unknown.summary));
+      warn({Weight::kExposes, "The {config|configs} {who} may be private: {what}."}, {key, {unknown.summary}});
     }
-    const std::string warning =
+    const std::string faults =
         judge_files(WayOut::kConfig, {{file.empty() ? "its content" : shown_path(file), privacy}}, subject + " ships",
                     "Configs are not encrypted. If it is private, make it a secret.");
-    if (!warning.empty()) warn(warning);
+    if (!faults.empty())
+      warn({Weight::kExposes,
+            "The {config|configs} [{who} {ships|ship} {what}]. Configs are not encrypted. If {it|one} is private, make "
+            "it a secret."},
+           {key, {faults}});
   }
 
   void take_config(const std::string& key, Json& config) {
@@ -397,7 +407,7 @@ class ProjectReader {
                        fmt::format("It has {} bytes, and Docker's limit is {}. Put the file into the image.",
                                    text.size(), kMaxConfigBytes)};
     budget_.spend(text.size());
-    judge_config(subject, text_at(config, "file"), text);
+    judge_config(key, text_at(config, "file"), text);
     project_.configs[key] = std::move(text);
     for (const char* source : {"file", "content", "environment", "text"}) config.erase(source);
   }
@@ -426,8 +436,10 @@ class ProjectReader {
                                      variable)};
       project_.secrets[key].value = value;
     } else if (!variable.empty()) {
-      warn(fmt::format("{} uses the value from \"terrace apps secret set\", because .env does not set {}.", subject,
-                       looks_like_variable(variable) ? variable : "the variable that it names"));
+      warn({Weight::kDiffers,
+            "The {secret|secrets} {who} {uses the value|use the values} from \"terrace apps secret set\", because .env "
+            "does not set {what}."},
+           {key, {looks_like_variable(variable) ? variable : "the variable that it names"}});
     }
     for (const char* source : {"file", "environment", "value"}) secret.erase(source);
   }

@@ -16,6 +16,7 @@
 #include "compose/places.h"
 #include "compose/problems.h"
 #include "compose/source.h"
+#include "compose/warnings.h"
 
 namespace terrace::compose {
 
@@ -43,7 +44,7 @@ struct Build {
   std::string image;                       // that a registry may have; empty if the name is only for this machine
   std::optional<AppProblem> problem = {};  // why it can't be built; only for one that has an `image`
   std::string official_image = {};         // its name, if Docker Hub may have that without an owner, as caddy:2
-  std::vector<std::string> warnings = {};  // that matter once it is built; the project has those of one without `image`
+  Warnings warnings = {};                  // that matter once it is built; the project has those of one without `image`
   DockerfileSigns dockerfile = {};
 };
 
@@ -80,17 +81,10 @@ struct Project {
   std::string directory;                        // of its first Compose file
   Builds builds;
   Places places;
-  std::set<std::string> https_proxies;    // the services that seem to do HTTPS themselves
-  std::vector<std::string> warnings;      // whole sentences
-  std::set<std::string> harmless;         // those warnings that ask for no action
-  std::vector<std::string> translations;  // a line for each mounted path of the project, and each build
+  std::set<std::string> https_proxies;  // the services that seem to do HTTPS themselves
+  Warnings warnings;
   Problems problems;
   bool is_incomplete = false;  // the values that had problems were left out
-
-  void remark(const std::string& sentence) {
-    warnings.push_back(sentence);
-    harmless.insert(sentence);
-  }
 };
 
 // `variables` are the platform's, such as TERRACE_CLUSTER. Throws AppProblem if the project can't be read at all. The

@@ -32,10 +32,4 @@ void refuse_references(const std::string& owner, const std::string& place, const
   }
 }
 
-std::string unfilled_reference_warning(const std::string& subject) {
-  return subject +
-         " has secret://, which terrace does not fill in there. If it stands for a password, write that in its place, "
-         "and keep the whole text in a secret.";
-}
-
 }  // namespace terrace::compose

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "compose/problems.h"
+#include "compose/warnings.h"
 
 namespace terrace::compose {
 
@@ -24,7 +25,10 @@ void refuse_references(const std::string& owner, const std::string& place, const
                        Problems& problems);
 
 // Files may have the references of other programs, so they only get this.
-std::string unfilled_reference_warning(const std::string& subject);
+inline constexpr Cause kUnfilledReference = {
+    Weight::kBreaks,
+    "{who} {has|have} secret://, which terrace does not fill in there. If it stands for a password, write that in its "
+    "place, and keep the whole text in a secret."};
 
 // What a value lacks if a variable's reference is only a part of it.
 inline constexpr std::string_view kWholeReference = " as a whole value, because it is a secret:// reference";

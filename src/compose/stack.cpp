@@ -63,8 +63,17 @@ void drop_unsupported(const Key& key, Json& mapping, const std::string& owner, c
   }
 }
 
+// Docker labels a volume for SELinux by itself, so :z only matters for a bind mount.
+void drop_labels_of_volumes(Json& service) {
+  if (!service.contains("volumes")) return;
+  for (Json& mount : service["volumes"]) {
+    if (text_at(mount, "type") == "volume" && object_at(mount, "bind").contains("selinux"))
+      mount["bind"].erase("selinux");
+  }
+}
+
 void drop_unsupported_keys(Project& project) {
-  std::map<std::string, std::vector<std::string>> harmless;  // services by key
+  for (Json& service : project.document["services"]) drop_labels_of_volumes(service);
   for (auto& [part, entries] : project.document.items()) {
     const Key& key = *compose_keys().child(part);
     if (key.support == Support::kRefused && !entries.empty())
@@ -74,14 +83,20 @@ void drop_unsupported_keys(Project& project) {
       const std::string owner = is_service ? name : fmt::format("The {} {}", singular(part), name);
       DroppedKeys dropped{project.problems};
       drop_unsupported(key, entry, owner, "", dropped);
-      for (const std::string& path : dropped.harmless) harmless[path].push_back(name);
-      if (!dropped.ignored.empty())
-        project.warnings.push_back(fmt::format("{} {} without {}, which terrace does not support.", owner,
-                                               is_service ? "runs" : "is created", fmt::join(dropped.ignored, ", ")));
+      const std::vector<std::string> harmless(dropped.harmless.begin(), dropped.harmless.end());
+      const std::vector<std::string> ignored(dropped.ignored.begin(), dropped.ignored.end());
+      if (!harmless.empty())
+        project.warnings.add({Weight::kNote, "{what} {what:is|are} not used, for {who}."}, {name, harmless});
+      if (ignored.empty()) continue;
+      if (is_service) {
+        project.warnings.add(kUnsupported, {name, ignored});
+      } else {
+        project.warnings.add(
+            {Weight::kDiffers, "The [{who} {is|are} created without {what}], which terrace does not support."},
+            {fmt::format("{} {}", singular(part), name), ignored});
+      }
     }
   }
-  for (const auto& [path, services] : harmless)
-    project.remark(fmt::format("{} is not used, for {}.", path, joined(services)));
   project.document.erase("models");
 }
 
@@ -98,8 +113,8 @@ void check_external_entries(Project& project) {
       }
       for (const std::string& key : others) entry.erase(key);
       if (!others.empty())
-        project.warnings.push_back(
-            fmt::format("The {} {} is external, so its {} is not used.", singular(part), name, joined(others)));
+        project.warnings.add({Weight::kDiffers, "The [{who} {is|are} external, so {its|their} {what} is not used]."},
+                             {fmt::format("{} {}", singular(part), name), others});
     }
   }
 }
@@ -113,13 +128,15 @@ void check_configs_and_secrets(Project& project) {
     for (auto& [name, entry] : project.document[part].items()) {
       const bool is_external = flag_at(entry, "external");
       if (!is_external && !take_member(entry, "name").is_null())
-        project.remark(fmt::format(
-            "The {} {} does not use its \"name\" setting: terrace generates a new name whenever it changes.",
-            singular(part), name));
+        project.warnings.add({Weight::kNote,
+                              "The {who} {does not use its|do not use their} \"name\" setting: terrace generates a new "
+                              "name whenever {it|one} changes."},
+                             {fmt::format("{} {}", singular(part), name)});
       if (is_external && part == "configs")
-        project.warnings.push_back(fmt::format(
-            "The config {} is external: terrace does not create it, so a new swarm will not have it. Give it a file.",
-            name));
+        project.warnings.add({Weight::kDiffers,
+                              "The {config|configs} {who} {is|are} external: terrace does not create {it|them}, so a "
+                              "new swarm will not have {it|them}. Give {it|each} a file."},
+                             {name});
     }
   }
 }

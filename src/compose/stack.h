@@ -16,6 +16,12 @@ namespace terrace::compose {
 // Changes the project's document, and adds warnings. Throws AppProblem, with all that the project has.
 void translate_to_stack(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget);
 
+// Several steps find these.
+inline constexpr Cause kUnsupported = {Weight::kDiffers,
+                                       "[{who} {runs|run} without {what}], which terrace does not support."};
+inline constexpr Cause kIdleLabel = {Weight::kDiffers,
+                                     "[{who} {has|have} {what}, which {what:has|have} no effect without {also}]."};
+
 // Its steps, each in a file of its own.
 // Returns whether the service has a schedule. Profiles do not apply to it.
 bool is_scheduled(const nlohmann::json& service);

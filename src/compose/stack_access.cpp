@@ -155,10 +155,10 @@ class AccessChecks {
     for (const PublicHost& host : hosts_of(service)) setting.ports.insert(host.port);
     const auto report = [&](const ProxyFaults& faults, const std::string& for_scheme, const std::string& for_rule) {
       if (faults.drops_scheme)
-        project_.warnings.push_back(
-            fmt::format("{} tells the services behind it that each request is plain HTTP, so one that enforces HTTPS "
-                        "redirects for ever. {}.",
-                        name, for_scheme));
+        project_.warnings.add({Weight::kBreaks,
+                               "{who} {tells|tell} the services behind {it|them} that each request is plain HTTP, so "
+                               "one that enforces HTTPS redirects for ever. {what}."},
+                              {name, {for_scheme}});
       if (is_meant || !faults.open_rule) return;
       const OpenRule& rule = *faults.open_rule;
       project_.problems.add(

@@ -1,6 +1,7 @@
 // Warns of a label terrace.https that no request would get through. It reads signs in the files, so it refuses nothing.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include <fmt/format.h>
@@ -20,6 +21,27 @@ using Json = nlohmann::json;
 
 constexpr int kHttpPort = 80;
 constexpr int kFastCgiPort = 9000;
+
+constexpr Cause kPublishedPort = {Weight::kBreaks,
+                                  "{who} {gets|get} plain HTTP on port {what}{where}, which is a published port. Give "
+                                  "the label the container's port, {also}."};
+constexpr Cause kTlsPort = {Weight::kBreaks,
+                            "{who} {gets|get} plain HTTP on port {what}{where}, which usually takes only HTTPS. The "
+                            "load balancer has the certificate, so name a port for plain HTTP."};
+constexpr Cause kFastCgi = {Weight::kBreaks,
+                            "{who} {gets|get} plain HTTP on port {what}{where}, where PHP-FPM takes only FastCGI. Put "
+                            "the label on the web server in front of it."};
+constexpr Cause kUdpPort = {Weight::kBreaks,
+                            "{who} {gets|get} plain HTTP on port {what}{where}, which {it publishes|they publish} only "
+                            "for UDP. Name the port of its web server."};
+constexpr Cause kOtherProtocol = {Weight::kBreaks,
+                                  "{who} {gets|get} plain HTTP on port {what}{where}, which is usually for another "
+                                  "protocol. Name the port of its web server."};
+constexpr Cause kOwnHttps = {
+    Weight::kBreaks,
+    "{who} {gets|get} plain HTTP on port {what}{where}, but {who} {seems|seem} to do HTTPS {itself|themselves}. If "
+    "that port redirects to https://, requests loop for ever. If {it|one} is only a proxy, put the label on the "
+    "service behind it. Otherwise make it serve plain HTTP without a redirect{also}."};
 
 bool is_tls_port(int port) {
   return port == 443 || port == 8443 || port == 9443;
@@ -88,25 +110,28 @@ class AddressChecks {
     for (const PublicHost& host : hosts.ok() ? *hosts : std::vector<PublicHost>()) labelled.insert(host.port);
     const int plain = ports.targets.contains(kHttpPort) ? ports.targets.at(kHttpPort) : kHttpPort;
     for (const int port : labelled) {
-      std::string fault = fault_of_port(service, ports, port);
-      if (fault.empty() && redirects && port == plain)
-        fault = fmt::format(
-            "but {0} seems to do HTTPS itself. If that port redirects to https://, requests loop for ever. If {0} "
-            "is only a proxy, put the label on the service behind it. Otherwise make {0} serve plain HTTP without a "
-            "redirect{1}",
-            name, ports.has_tls() ? ", and remove its port 443" : "");
-      if (!fault.empty())
-        project_.warnings.push_back(fmt::format("{} gets plain HTTP on port {}{}, {}.", name, port,
-                                                project_.places.of(name, "deploy", fmt::format(":{}", port)), fault));
+      const std::string place = project_.places.of(name, "deploy", fmt::format(":{}", port));
+      if (const std::optional<Cause> fault = fault_of_port(service, ports, port)) {
+        const int target = ports.targets.contains(port) ? ports.targets.at(port) : port;
+        project_.warnings.add(*fault, {name, {std::to_string(port)}, place, {std::to_string(target)}});
+      } else if (redirects && port == plain) {
+        project_.warnings.add(kOwnHttps, {name,
+                                          {std::to_string(port)},
+                                          place,
+                                          ports.has_tls() ? std::vector<std::string>{", and remove its port 443"}
+                                                          : std::vector<std::string>()});
+      }
     }
     const size_t networks = std::max<size_t>(object_at(service, "networks").size(), 1) + (labelled.empty() ? 0 : 1) +
                             (ports.tcp.empty() ? 0 : 1);
     const bool checks_own_name = !service.contains("hostname") &&
                                  json_text(object_at(service, "healthcheck")).find("//" + name) != std::string::npos;
     if ((networks > 1 || checks_own_name) && may_listen_on_host_name(name, service))
-      project_.warnings.push_back(fmt::format(
-          "{} may listen only on the address of $HOSTNAME, which may not be the one that is called{}. {}.", name,
-          project_.places.of(name, labelled.empty() ? "ports" : "deploy", kHttpsLabel), kListenEverywhere));
+      project_.warnings.add(
+          {Weight::kBreaks,
+           "{who} may listen only on the address of $HOSTNAME, which may not be the one that is called{where}. "
+           "{what}."},
+          {name, {kListenEverywhere}, project_.places.of(name, labelled.empty() ? "ports" : "deploy", kHttpsLabel)});
   }
 
  private:
@@ -122,20 +147,16 @@ class AddressChecks {
     });
   }
 
-  static std::string fault_of_port(const Json& service, const ContainerPorts& ports, int port) {
+  static std::optional<Cause> fault_of_port(const Json& service, const ContainerPorts& ports, int port) {
     const bool is_exposed = std::ranges::any_of(list_at(service, "expose"), [&](const Json& each) {
       return split(each.get<std::string>() + "/", '/')[0] == std::to_string(port);
     });
-    if (ports.targets.contains(port) && !ports.tcp.contains(port) && !is_exposed)
-      return fmt::format("which is a published port. Give the label the container's port, {}", ports.targets.at(port));
-    if (is_tls_port(port))
-      return "which usually takes only HTTPS. The load balancer has the certificate, so name a port for plain HTTP";
-    if (port == kFastCgiPort && text_at(service, "image").find("fpm") != std::string::npos)
-      return "where PHP-FPM takes only FastCGI. Put the label on the web server in front of it";
-    if (ports.udp.contains(port) && !ports.tcp.contains(port) && !is_exposed)
-      return "which it publishes only for UDP. Name the port of its web server";
-    return is_port_of_other_protocol(port) ? "which is usually for another protocol. Name the port of its web server"
-                                           : "";
+    if (ports.targets.contains(port) && !ports.tcp.contains(port) && !is_exposed) return kPublishedPort;
+    if (is_tls_port(port)) return kTlsPort;
+    if (port == kFastCgiPort && text_at(service, "image").find("fpm") != std::string::npos) return kFastCgi;
+    if (ports.udp.contains(port) && !ports.tcp.contains(port) && !is_exposed) return kUdpPort;
+    if (is_port_of_other_protocol(port)) return kOtherProtocol;
+    return std::nullopt;
   }
 
   // The standalone server of Next.js does, unless its image sets that variable.

@@ -91,46 +91,52 @@ void check_public_service(const Project& project, const std::string& name, const
                      "The proxies reach it through an overlay network. Take it out of the host network."};
 }
 
+bool mounts_local_volume(const Project& project, const Json& service) {
+  const Json& volumes = object_at(project.document, "volumes");
+  return std::ranges::any_of(list_at(service, "volumes"), [&](const Json& mount) {
+    return text_at(mount, "type") == "volume" && is_local_volume(object_at(volumes, text_at(mount, "source").c_str()));
+  });
+}
+
 // Returns why two tasks of the service must not run on one node, or an empty string.
 std::string reason_for_stop_first(const Project& project, const Json& service) {
   for (const Json& port : list_at(service, "ports")) {
     if (text_at(port, "mode") == "host" && port.contains("published")) return "a port in host mode";
   }
-  const Json& volumes = object_at(project.document, "volumes");
+  if (mounts_local_volume(project, service)) return "a local volume";
   for (const Json& mount : list_at(service, "volumes")) {
-    const std::string type = text_at(mount, "type");
-    if (type == "bind" && !flag_at(mount, "read_only")) return "a writable bind mount";
-    if (type == "volume" && is_local_volume(object_at(volumes, text_at(mount, "source").c_str())))
-      return "a local volume";
+    if (text_at(mount, "type") == "bind" && !flag_at(mount, "read_only")) return "a writable bind mount";
   }
   return object_at(object_at(service, "deploy"), "placement").contains("max_replicas_per_node")
              ? "max_replicas_per_node"
              : "";
 }
 
+// Its notes ask for no action: under Compose, a service is down in each of these cases, too.
 void keep_available(Project& project, const std::string& name, Json& service) {
-  // Under Compose, a service is down in each of these cases, too.
-  const auto note = [&](const std::string& predicate) {
-    project.remark(fmt::format("{} is public and {}.", name, predicate));
-  };
   Json& deploy = service["deploy"];
   if (!object_at(deploy, "update_config").contains("order")) {
     const std::string reason = reason_for_stop_first(project, service);
     if (reason.empty()) deploy["update_config"]["order"] = "start-first";
     if (!reason.empty())
-      note(
-          fmt::format("has {}, so a deploy stops each task before it starts the next, unless "
-                      "deploy.update_config.order is start-first. Requests wait meanwhile, for up to 30 seconds",
-                      reason));
+      project.warnings.add({Weight::kNote,
+                            "[{who} {is|are} public and {has|have} {what}], so a deploy stops each task before it "
+                            "starts the next. Requests wait meanwhile, for up to 30 seconds."},
+                           {name, {reason}});
   }
   // With stop-first, a program that ignores SIGTERM would be down for that long.
   if (text_at(object_at(deploy, "update_config"), "order") == "start-first")
     service.emplace("stop_grace_period", kTimeForOpenRequests);
   const Json& check = object_at(service, "healthcheck");
   if (flag_at(check, "disable") || list_at(check, "test") == Json::array({"NONE"}))
-    note("has its healthcheck turned off, so a new task gets requests before it listens");
+    project.warnings.add({Weight::kNote,
+                          "{who} {is public and has its|are public and have their} healthcheck turned off, so a new "
+                          "task gets requests before it listens."},
+                         {name});
+  if (mounts_local_volume(project, service)) return;  // its tasks wait for that disk, however many they are
   if (text_at(deploy, "mode") != "global" && (!deploy.contains("replicas") || number_at(deploy, "replicas") == 1))
-    note("has one replica, so it is down for up to two minutes if its node fails");
+    project.warnings.add(
+        {Weight::kNote, "{who} {has|have} one replica: a failed node stops {it|them} for up to two minutes."}, {name});
 }
 
 }  // namespace
@@ -142,7 +148,7 @@ void translate_https(Project& project) {
     std::vector<std::string> names = take_redirects(name, service);
     for (const char* label : {kRedirectLabel, kHttpsTimeoutLabel, kCompressLabel}) {
       if (hosts.empty() && deploy_labels(service).contains(label))
-        project.warnings.push_back(fmt::format("{} has {}, which has no effect without {}.", name, label, kHttpsLabel));
+        project.warnings.add(kIdleLabel, {name, {label}, "", {kHttpsLabel}});
     }
     if (hosts.empty()) return;
     check_redirects(name, hosts, names);

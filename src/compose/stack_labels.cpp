@@ -124,8 +124,7 @@ void check_labels(Project& project) {
                        "The label is for the whole application. Set it on one service."};
     if (!own.empty()) backups = own;
     if (labels.contains(kWatchLabel) && !labels.contains(kAlarmLabel))
-      project.warnings.push_back(
-          fmt::format("{} has {}, which has no effect without {}.", name, kWatchLabel, kAlarmLabel));
+      project.warnings.add(kIdleLabel, {name, {kWatchLabel}, "", {kAlarmLabel}});
   });
   for (const std::string kind : {"volume", "network", "config", "secret"}) {
     const LabelPlace place = kind == "volume" ? LabelPlace::kVolume : LabelPlace::kElsewhere;

@@ -3,7 +3,6 @@
 #include <set>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <re2/re2.h>
 
 #include "base/file_system.h"
@@ -53,26 +52,19 @@ class MountTranslator {
     }
     if (!mounts.empty()) service["volumes"] = std::move(mounts);
     check_replicas(service);
-    volumes_.merge(own_);
+    if (!own_.empty())
+      warn({Weight::kNote,
+            "{who} {has a local volume, so it waits|have local volumes, so they wait} while no node has that disk."});
     if (!dropped_.empty())
-      warn(fmt::format("{} mounts its volumes without {}, which terrace does not support.", name,
-                       fmt::join(dropped_, ", ")));
-  }
-
-  void warn_of_local_data() {
-    if (!volumes_.empty())
-      project_.remark(
-          fmt::format("A local volume is on the disk of one node. Its tasks wait while no node has that disk: {}.",
-                      fmt::join(volumes_, ", ")));
-    if (!folders_.empty())
-      warn(
-          fmt::format("A bind mount must exist on the node. Outside /opt/data, its data is in no backup, and is lost "
-                      "with that node: {}.",
-                      fmt::join(folders_, ", ")));
+      warn({Weight::kDiffers,
+            "[{who} {mounts its|mount their} volumes without {what}], which terrace does not support."},
+           {dropped_.begin(), dropped_.end()});
   }
 
  private:
-  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+  void warn(Cause cause, std::vector<std::string> what = {}, std::string where = {}) {
+    project_.warnings.add(cause, {name_, std::move(what), std::move(where)});
+  }
 
   void check_replicas(const Json& service) {
     const Json& deploy = object_at(service, "deploy");
@@ -82,8 +74,9 @@ class MountTranslator {
       throw AppProblem{fmt::format("{} is global, and can't have {}", name_, kColocateLabel),
                        "A global service runs on each node. Remove the label."};
     if (is_global && !own_.empty())
-      warn(fmt::format("{} is global, so each node has its own copy of {}. These are not backed up or moved.", name_,
-                       fmt::join(own_, ", ")));
+      warn({Weight::kBreaks,
+            "{who} {is|are} global, so each node has its own copy of {what}. These are not backed up or moved."},
+           {own_.begin(), own_.end()});
   }
 
   // Docker would give each new task an empty volume.
@@ -163,21 +156,26 @@ class MountTranslator {
     if (type == "volume" && is_local_volume(definition_of(project_, "volumes", text_at(mount, "source"), name_)))
       own_.insert(text_at(mount, "source"));
     if (type != "bind") return;
+    const std::string place = project_.places.of(name_, "volumes", source);
     if (source.ends_with("/docker.sock")) {
-      warn(
-          name_ +
-          " mounts Docker's socket, which gives it root access to its node. The node's Docker is not a swarm manager.");
+      warn({Weight::kExposes,
+            "{who} {mounts|mount} Docker's socket, which gives {it|each} root access to its node. The node's Docker is "
+            "not a swarm manager."});
     } else if (mounts_time_zone(mount)) {
-      warn(fmt::format(
-          "{} runs without {}{}, which the nodes lack. They use UTC. Remove the mount, and set the variable TZ.", name_,
-          source, project_.places.of(name_, "volumes", source)));
+      warn({Weight::kDiffers,
+            "{who} {runs|run} without {what}{where}, which the nodes lack. They use UTC. Remove the mount, and set the "
+            "variable TZ."},
+           {source}, place);
     } else if (!flag_at(mount, "read_only")) {
-      folders_.insert(source);
+      warn({Weight::kBreaks,
+            "A bind mount must exist on the node. Outside /opt/data, its data is in no backup, and is lost with that "
+            "node: {what}."},
+           {source});
     } else if (!is_on_each_node(clean_path(source))) {
-      warn(
-          fmt::format("{} can start only on a node that has {}{}. If it is only on your own server, remove the mount. "
-                      "Ship a file from the project as ./NAME, and give a key as a secret.",
-                      name_, source, project_.places.of(name_, "volumes", source)));
+      warn({Weight::kBreaks,
+            "{who} can start only on a node that has {what}{where}. If it is only on your own server, remove the "
+            "mount. Ship a file from the project as ./NAME, and give a key as a secret."},
+           {source}, place);
     }
   }
 
@@ -186,8 +184,6 @@ class MountTranslator {
   std::string name_;               // of the current service
   std::set<std::string> dropped_;  // its options
   std::set<std::string> own_;      // its local volumes
-  std::set<std::string> volumes_;  // the local ones of all services
-  std::set<std::string> folders_;  // that any service writes to
 };
 
 }  // namespace
@@ -228,14 +224,13 @@ void translate_mounts(Project& project, Budget& budget) {
         is_shared_volume(volume) ? check_shared_volume(name, volume) : Status<AppProblem>();
     if (!checked.ok()) project.problems.add(checked.error());
     if (const Json& options = object_at(volume, "driver_opts"); has_bind_option(text_at(options, "o")))
-      project.warnings.push_back(fmt::format(
-          "The volume {} is the folder {}, which must exist on its node. Each other name of that folder has "
-          "the same files.",
-          name, text_at(options, "device")));
+      project.warnings.add({Weight::kBreaks,
+                            "The {volume|volumes} {who} {is the folder|are the folders} {what}, which must exist on "
+                            "{its|their} node. Each other name of {that|such a} folder has the same files."},
+                           {name, {text_at(options, "device")}});
   }
   MountTranslator translator(project, budget);
   for_each_service(project, std::bind_front(&MountTranslator::translate, &translator));
-  translator.warn_of_local_data();
 }
 
 }  // namespace terrace::compose

@@ -22,9 +22,10 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   if (!mode.empty() && !object_at(service, "networks").empty())
     throw AppProblem{name + " has both network_mode and networks", "Remove one of them."};
   if (!mode.empty() && mode != "host")
-    project.warnings.push_back(fmt::format(
-        "{} runs without network_mode: {}, which Docker's swarm mode does not support. It joins the network default.",
-        name, mode));
+    project.warnings.add({Weight::kBreaks,
+                          "[{who} {runs|run} without network_mode: {what}], which Docker's swarm mode does not "
+                          "support. {It joins|They join} the network default."},
+                         {name, {mode}});
   if (mode == "host") service["networks"]["host"] = Json::object();
   if (!object_at(service, "networks").contains("host")) return;
   const Json& host = *project.document["networks"].emplace("host", Json{{"external", true}, {"name", "host"}}).first;
@@ -83,13 +84,13 @@ void translate_attachments(Project& project, const std::string& name, Json& serv
 }
 
 void translate_network(Project& project, const std::string& name, Json& network, bool is_joined) {
-  const auto warn = [&](const std::string& predicate) {
-    project.warnings.push_back(fmt::format("The network {} {}.", name, predicate));
-  };
   const std::string title = network.value("name", name);
   if (flag_at(network, "external")) {
     if (is_joined && title != "host" && title != "bridge" && title != "none")
-      warn(fmt::format("is external: another application must define it, with name: {}", title));
+      project.warnings.add({Weight::kBreaks,
+                            "The {network|networks} {who} {is|are} external: another application must define "
+                            "{it|each}, with name: {what}."},
+                           {name, {title}});
     return;
   }
   if (object_at(network, "driver_opts").contains("encrypted")) {
@@ -98,17 +99,27 @@ void translate_network(Project& project, const std::string& name, Json& network,
           "Encrypted networks do not work here",
           fmt::format("The security groups don't allow ESP. Remove \"encrypted\" from the network {}.", name)};
     network["driver_opts"].erase("encrypted");
-    warn("is created without the option \"encrypted\", because Docker enables encryption for any value of that option");
+    project.warnings.add({Weight::kDiffers,
+                          "The {network|networks} {who} {is|are} created without the option \"encrypted\", because "
+                          "Docker enables encryption for any value of that option."},
+                         {name});
   }
   const std::string driver = text_at(network, "driver");
   if (driver == "bridge" || driver == "default") network.erase("driver");
   if (driver == "bridge")
-    project.remark(fmt::format("The network {} is an overlay over all nodes, not a bridge.", name));
+    project.warnings.add(
+        {Weight::kNote,
+         "The {network|networks} {who} {is an overlay|are overlays} over all nodes, not {a bridge|bridges}."},
+        {name});
   if (driver == "host" || driver == "macvlan" || driver == "ipvlan" || driver == "none" || driver == "null")
     throw AppProblem{fmt::format("The network {} can't use the driver {}", name, driver),
                      "That driver works on one machine only. Remove it to get an overlay, or use network_mode: host."};
   if (is_joined && !network.contains("name")) check_name_in_docker(project, "network", name);
-  if (!is_joined && network.contains("name")) warn("is not created, because no service of this application joins it");
+  if (!is_joined && network.contains("name"))
+    project.warnings.add(
+        {Weight::kDiffers,
+         "The {network|networks} {who} {is|are} not created, because no service of this application joins {it|them}."},
+        {name});
 }
 
 }  // namespace

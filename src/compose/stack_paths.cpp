@@ -29,6 +29,25 @@ constexpr uint32_t kReadableByAll = 0004;
 constexpr const char* kMountAsSecret =
     "Shipped files are not encrypted. Remove the mount, and give the service a secret.";
 
+constexpr Cause kShipped = {Weight::kTranslation, "{what} {what:is|are} shipped, read-only."};
+constexpr Cause kReadOnlyFile = {
+    Weight::kDiffers,
+    "{who} can't write to {what}{where}, because shipped files are read-only. If {it only reads|they only read}, add "
+    ":ro. Otherwise keep the file in a named volume, in a folder of its own."};
+constexpr Cause kReadOnlyFolder = {
+    Weight::kBreaks,
+    "{who} can't write to {what}{where}, because shipped files are read-only. If {it only reads|they only read} there, "
+    "add :ro. For data, mount a named volume, as in {also}, and add {what:it|each} under the top-level \"volumes\". "
+    "\"terrace apps copy\" fills it."};
+
+// Returns whether the usual programs never write to such a mount. nginx writes its filled templates into conf.d.
+bool is_only_read(const std::string& target, Kind kind) {
+  static const RE2 kFolders(R"(/(?:docker-entrypoint(?:-initdb)?\.d|)"
+                            R"(etc/(?:nginx/templates|mysql/conf\.d|prometheus|grafana/provisioning))(?:/.*)?)");
+  static const RE2 kFiles(R"(/etc/(?:nginx|caddy|mysql)/.*|/usr/local/etc/(?:php|php-fpm\.d|haproxy)/.*|.*\.sh)");
+  return RE2::FullMatch(target, kFolders) || (kind == Kind::kFile && RE2::FullMatch(target, kFiles));
+}
+
 std::string last_name(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
@@ -97,7 +116,9 @@ class PathTranslator {
   void warn_of_volumes() {
     for (const std::string& path : volumes_) {
       if (!written_.contains(path) && !known_volumes_.contains(path))
-        warn(fmt::format("{} has no file to ship, and no service may write to it.", shown_path(path)));
+        project_.warnings.add(
+            {Weight::kBreaks, "{who} {has|have} no file to ship, and no service may write to {it|them}."},
+            {shown_path(path)});
       for (std::string outer = directory_of(path); outer != "." && outer != "/"; outer = directory_of(outer)) {
         if (volumes_.contains(outer)) project_.problems.attempt([&] { check_nested(path, outer); });
       }
@@ -112,24 +133,28 @@ class PathTranslator {
                        fmt::format("The service that reads one would miss the other's files. Mount one named volume in "
                                    "place of both, for {} with \"volume: {{subpath: {}}}\".",
                                    shown_path(path), path.substr(outer.size() + 1))};
-    warn(fmt::format("{0} and {1} become separate volumes, so the volume of {1} lacks the files of {0}.",
-                     shown_path(path), shown_path(outer)));
+    project_.warnings.add(
+        {Weight::kDiffers,
+         "[{who} and {what} become separate volumes], so the volume of {what} lacks the files of {who}."},
+        {shown_path(path), {shown_path(outer)}});
   }
 
-  void warn(const std::string& sentence) {
-    if (warned_.insert(sentence).second) project_.warnings.push_back(to_utf8(sentence));
-  }
-  void note(const Json& mount, const std::string& outcome) {
-    project_.translations.push_back(to_utf8(
-        fmt::format("{}: {}:{} {}", name_, shown_path(text_at(mount, "source")), text_at(mount, "target"), outcome)));
+  void warn(Cause cause, const std::string& what, std::vector<std::string> also = {}, std::string where = {}) {
+    project_.warnings.add(cause, {name_, {what}, std::move(where), std::move(also)});
   }
   [[noreturn]] void refuse(const std::string& path, const std::string& fault, std::string fix) const {
     throw AppProblem{fmt::format("{} mounts {}, which {}", name_, shown_path(path), fault), std::move(fix)};
   }
 
   void judge(const std::string& path, Privacy privacy, const std::string& remedy) {
-    const std::string warning = judge_files(WayOut::kMount, {{shown_path(path), privacy}}, name_ + " mounts", remedy);
-    if (!warning.empty()) warn(warning);
+    if (!judge_files(WayOut::kMount, {{shown_path(path), privacy}}, name_ + " mounts", remedy).empty())
+      with_passwords_.insert(path);
+  }
+
+  void warn_of_passwords(const std::string& path) {
+    if (with_passwords_.contains(path))
+      warn({Weight::kExposes, "{who} {mounts|mount} {what}, which may have passwords. {also}"}, shown_path(path),
+           {kMountAsSecret});
   }
 
   // From the Compose file's folder, so that the key is the same wherever the command runs.
@@ -182,6 +207,7 @@ class PathTranslator {
              "Copy the source into the image with \"build\", and move this mount to a Compose file that is only for "
              "development.");
     judge(path, local_.privacy_of_place(path), "Remove the mount.");
+    warn_of_passwords(path);
     const LocalPath& found = look_at(path);
     if (found.kind == Kind::kMissing) check_missing(mount);
     if (found.kind == Kind::kFile && found.files.empty())
@@ -192,7 +218,9 @@ class PathTranslator {
     if (has_files || (is_requested && found.kind == Kind::kFolder)) return ship(mount, found, service);
     if (was_shipped)
       refuse(path, "was shipped, and now has no file to ship",
-             fmt::format("For data that {} writes, {}. Otherwise {}.", name_, volume_advice(path, Kind::kFolder),
+             fmt::format("For data that {} writes, mount a named volume, as in {}, and add {} under the top-level "
+                         "\"volumes\". Otherwise {}.",
+                         name_, joined(volume_edits(path)), advised_key(path),
                          found.ignored.empty()
                              ? "put its files back, or remove the mount"
                              : fmt::format("add -upload={}, because git ignores its files", shown_path(path))));
@@ -200,11 +228,14 @@ class PathTranslator {
     if (user.empty() && project_.builds.services.contains(name_))
       user = project_.builds.services.at(name_).dockerfile.user;
     if (!flag_at(mount, "read_only") && !has_word("root 0", split(user + ":", ':')[0]) && !user.empty())
-      warn(fmt::format("The user {} of {} can write to {} only if the image has that folder, and the user owns it.",
-                       user, name_, text_at(mount, "target")));
+      warn({Weight::kBreaks,
+            "The user {also} of {who} can write to {what} only if the image has {what:that folder|those folders}, and "
+            "the user owns {what:it|them}."},
+           text_at(mount, "target"), {user});
     if (!found.ignored.empty())
-      warn(fmt::format("The files in {} are not uploaded, because git ignores them. A new volume starts without them.",
-                       shown_path(path)));
+      warn({Weight::kBreaks,
+            "The files in {what} are not uploaded, because git ignores them. A new volume starts without them."},
+           shown_path(path));
     mount_volume(mount, service);
   }
 
@@ -222,35 +253,27 @@ class PathTranslator {
     return key;
   }
 
-  // All services that mount the path get one volume, also those that only read. A volume over the folder of a single
-  // file would hide the image's other files there.
-  std::string volume_advice(const std::string& path, Kind kind) {
-    const std::string& key = advised_key(path);
+  // All services that mount the path get one volume, also those that only read. Those with the same mount share an
+  // edit.
+  std::vector<std::string> volume_edits(const std::string& path) {
     const std::vector<PathMount>& mounts = mounts_.at(path);
-    std::vector<std::string> edits;
+    std::map<std::string, std::vector<std::string>> services;  // by edit
     for (const PathMount& each : mounts)
-      edits.push_back(fmt::format(R"("{}:{}{}"{})", key, kind == Kind::kFile ? "/data" : each.target,
-                                  each.is_read_only ? ":ro" : "", mounts.size() > 1 ? " in " + each.service : ""));
-    return fmt::format(R"({}mount a named volume, as in {}, and add {} under the top-level "volumes")",
-                       kind == Kind::kFile ? "give the file a folder of its own, " : "", joined(edits), key);
+      services[fmt::format(R"("{}:{}{}")", advised_key(path), each.target, each.is_read_only ? ":ro" : "")].push_back(
+          each.service);
+    std::vector<std::string> edits;
+    for (const auto& [edit, names] : services)
+      edits.push_back(mounts.size() > 1 ? fmt::format("{} in {}", edit, joined(names)) : edit);
+    return edits;
   }
 
-  void warn_of_writers(const std::string& path, Kind kind) {
-    if (!unwritable_.insert(path).second) return;
-    std::vector<std::string> writers;
-    const PathMount* first = nullptr;
-    for (const PathMount& each : mounts_.at(path)) {
-      if (each.is_read_only) continue;
-      if (first == nullptr) first = &each;
-      if (writers.empty() || writers.back() != each.service) writers.push_back(each.service);
-    }
-    const bool is_one = writers.size() == 1;
-    warn(fmt::format(
-        "{} can't write to {}:{}{}, because shipped files are read-only. If {} there, add :ro. For data that {}, {}. "
-        "\"terrace apps copy\" fills that volume.",
-        joined(writers), shown_path(path), first->target, project_.places.of(first->service, "volumes", first->target),
-        is_one ? writers[0] + " only reads" : "they only read", is_one ? "it writes" : "they write",
-        volume_advice(path, kind)));
+  // A volume over the folder of a single file would hide the image's other files there.
+  void warn_of_writer(const std::string& path, const std::string& target, Kind kind) {
+    if (is_only_read(target, kind)) return;
+    const std::string place = project_.places.of(name_, "volumes", target);
+    if (kind == Kind::kFile) return warn(kReadOnlyFile, shown_path(path), {}, place);
+    warn(kReadOnlyFolder, shown_path(path),
+         advised_.insert(path).second ? volume_edits(path) : std::vector<std::string>(), place);
   }
 
   void check_missing(const Json& mount) const {
@@ -266,10 +289,10 @@ class PathTranslator {
     Problems unimportant;  // nothing is uploaded either way
     unimportant.attempt([&] { has_files = !std::ranges::all_of(look_at(path).files, is_placeholder); });
     if (has_files)
-      warn(
-          fmt::format("{0} stays a volume, and its files are not uploaded. To ship them in place of the volume, add "
-                      "-upload={0}.",
-                      shown_path(path)));
+      warn({Weight::kDiffers,
+            "{what} {what:stays a volume, and its|stay volumes, and their} files are not uploaded. To ship them in "
+            "place of the volume, add {also}."},
+           shown_path(path), {"-upload=" + shown_path(path)});
     mount_volume(mount, service);
   }
 
@@ -282,7 +305,7 @@ class PathTranslator {
     if (flag_at(mount, "read_only")) volume["read_only"] = true;
     service["volumes"].push_back(std::move(volume));
     volumes_.insert(path);
-    note(mount, fmt::format("is the volume {}_{}", project_.name, key));
+    warn({Weight::kTranslation, "{what} {what:is a volume|are volumes}, named after the path."}, shown_path(path));
   }
 
   // Returns whether another mount of the service hides a file of the folder at `target`.
@@ -299,20 +322,23 @@ class PathTranslator {
     const std::string path = text_at(mount, "source"), target = clean_path(text_at(mount, "target"));
     if (is_full_) return;  // one error says it
     if (found.files.size() > kMaxShippedFiles) refuse_size(path);
-    if (!flag_at(mount, "read_only")) warn_of_writers(path, found.kind);
+    if (!flag_at(mount, "read_only")) warn_of_writer(path, target, found.kind);
     for (const LocalFile& file : found.files) {
       const std::string place = clean_path(join_path(target, file.name));
       if (is_hidden(place, target)) continue;
-      const std::string key = add_config(path, clean_path(join_path(path, file.name)), place, file.mode);
+      const std::string source = clean_path(join_path(path, file.name));
+      const std::string key = add_config(path, source, place, file.mode);
+      warn_of_passwords(source);
       service["configs"].push_back({{"source", key}, {"target", place}, {"mode", file.mode}});
       budget_.spend_on(service["configs"].back());
     }
-    if (found.kind == Kind::kFile) return note(mount, "is shipped, read-only");
+    if (found.kind == Kind::kFile) return warn(kShipped, shown_path(path));
     service["volumes"].push_back({{"type", "tmpfs"}, {"target", target}, {"read_only", true}});
-    note(mount, "is shipped, read-only: " + count_text(found.files.size(), "file"));
-    if (!found.ignored.empty())
-      warn(fmt::format("{} is shipped without {}{}, which git ignores.", shown_path(path), found.ignored[0],
-                       found.ignored.size() == 1 ? "" : fmt::format(" and {} more", found.ignored.size() - 1)));
+    warn(kShipped, fmt::format("{} ({})", shown_path(path), count_text(found.files.size(), "file")));
+    if (found.ignored.empty()) return;
+    const std::string more = found.ignored.size() == 1 ? "" : fmt::format(" and {} more", found.ignored.size() - 1);
+    project_.warnings.add({Weight::kDiffers, "[{who} {is|are} shipped without {what}], which git ignores."},
+                          {shown_path(path), {found.ignored[0] + more}});
   }
 
   [[noreturn]] void refuse_size(const std::string& path) const {
@@ -346,7 +372,7 @@ class PathTranslator {
     if (std::ranges::count(project_.sources, path) > 0 || is_reference(text))
       refuse(path, "has a secret:// that is not filled in there",
              "Remove the mount, and name the file under env_file.");
-    warn(unfilled_reference_warning(shown_path(path)));
+    project_.warnings.add(kUnfilledReference, {shown_path(path)});
   }
 
   // Returns the config's key. `docker stack deploy` sorts a service's configs by name, and equal names by chance, which
@@ -362,8 +388,9 @@ class PathTranslator {
     budget_.spend(text.size());
     shipped_.insert(key);
     if ((mode & kReadableByAll) == 0)
-      warn(fmt::format("Only root can read {} in the container, because it has the mode {:04o}.", shown_path(path),
-                       mode));
+      warn({Weight::kDiffers,
+            "Only root can read {what} in the container, because {what:it has|they have} the mode {also}."},
+           shown_path(path), {fmt::format("{:04o}", mode)});
     project_.document["configs"][key] = text.empty() ? Json{{"template_driver", "golang"}} : Json::object();
     project_.configs[key] = text.empty() ? kEmptyTemplate : std::move(text);
     return key;
@@ -386,8 +413,8 @@ class PathTranslator {
   std::map<std::string, std::string> advised_keys_;       // by path
   std::set<std::string> volume_keys_;                     // the project's and the advised ones
   std::map<std::string, size_t> name_counts_;
-  std::set<std::string> unwritable_;  // the paths that a warning has named
-  std::set<std::string> warned_;
+  std::set<std::string> advised_;         // the paths whose edits a warning has
+  std::set<std::string> with_passwords_;  // paths
   std::set<std::string> read_paths_;
   uint64_t shipped_bytes_ = 0;
   bool is_full_ = false;

@@ -110,7 +110,9 @@ class PortTranslator {
             "A swarm opens it on all addresses, to the whole VPC and its other applications. If you want that, remove "
             "the address. Otherwise remove the port: the application's services reach each other without it."};
       if (port.published.first != port.published.last)
-        warn(fmt::format("{} publishes all of the ports {}, not just one of them.", name, text_at(entry, "published")));
+        project_.warnings.add(
+            {Weight::kDiffers, "[{who} {publishes|publish} all of the ports {what}], not just one of them."},
+            {name, {text_at(entry, "published")}});
       for (int published = port.published.first; published <= port.published.last; ++published) {
         Json translated = port_for_docker(port, published);
         budget_.spend_on(translated);
@@ -120,10 +122,14 @@ class PortTranslator {
       }
     }
     if (!local.empty())
-      project_.remark(fmt::format(
-          "{} does not publish {}{}, which is only for 127.0.0.1. The application's services reach it by name.", name,
-          *local.begin(), local.size() > 1 ? fmt::format(" and {} more", local.size() - 1) : ""));
-    if (is_dropped) warn(name + " listens on the host network, so its ports are not used.");
+      project_.warnings.add(
+          {Weight::kNote,
+           "{who} {does|do} not publish {what:port|ports} {what}, which {what:is|are} only for 127.0.0.1. The "
+           "application's services reach {it|them} by name."},
+          {name, {*local.begin() + (local.size() > 1 ? fmt::format(" and {} more", local.size() - 1) : "")}});
+    if (is_dropped)
+      project_.warnings.add(
+          {Weight::kDiffers, "{who} {listens|listen} on the host network, so {its|their} ports are not used."}, {name});
     if (!ports.empty()) service["ports"] = std::move(ports);
   }
 
@@ -144,12 +150,12 @@ class PortTranslator {
   }
 
  private:
-  void warn(std::string sentence) { project_.warnings.push_back(std::move(sentence)); }
+  void warn(std::string sentence) { project_.warnings.add_whole(Weight::kBreaks, std::move(sentence)); }
 
   // The swarm would open it to all. It still tells where the program listens.
   void keep_unpublished(const std::string& service, const Json& entry, std::set<std::string>& local) {
     const std::string target = std::to_string(number_at(entry, "target"));
-    if (local.insert("port " + target).second && ascii_lower(entry.value("protocol", "tcp")) == "tcp")
+    if (local.insert(target).second && ascii_lower(entry.value("protocol", "tcp")) == "tcp")
       project_.document[kExposeKey][service].push_back(target);
   }
 

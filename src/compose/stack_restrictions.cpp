@@ -79,7 +79,10 @@ void keep_isolated(Project& project, const std::string& name, Json& service) {
                      "It has network_mode: none, or only internal networks. The proxies' network would give it a way "
                      "out. If it may have one, also give it a network that is not internal."};
   if (!list_at(service, "ports").empty())
-    project.remark(name + " has no network that leads outside, so its ports are not published, as under Compose.");
+    project.warnings.add(
+        {Weight::kNote,
+         "{who} {has|have} no network that leads outside, so {its|their} ports are not published, as under Compose."},
+        {name});
   service.erase("ports");
 }
 

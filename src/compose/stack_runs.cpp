@@ -80,8 +80,10 @@ void mark_runs(Project& project, const std::set<std::string>& awaited, Budget& b
   }
   for (const auto& [name, service] : services.items()) {
     if (deploy_labels(service).contains(kTimeoutLabel) && !is_scheduled(service) && !migrations.contains(name))
-      project.warnings.push_back(fmt::format(
-          "{} has {}, which limits only \"terrace apps run\", and not its tasks or requests.", name, kTimeoutLabel));
+      project.warnings.add(
+          {Weight::kDiffers,
+           "{who} {has|have} {what}, which limits only \"terrace apps run\", and not {its|their} tasks or requests."},
+          {name, {kTimeoutLabel}});
   }
 }
 

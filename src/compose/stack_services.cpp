@@ -71,7 +71,8 @@ class ServiceTranslator {
     for (const Json& each : list_at(object_at(deploy(), "placement"), "constraints"))
       problems.attempt([&] { check_constraint(each.get<std::string>()); });
     for (const Json& each : list_at(service_, "cap_add")) {
-      if (ascii_upper(each.get<std::string>()) == "ALL") warn("has all capabilities, which makes it root on its node");
+      if (ascii_upper(each.get<std::string>()) == "ALL")
+        warn({Weight::kExposes, "{who} {has|have} all capabilities, which makes {it|each} root on its node."});
     }
     for (const auto& [limit, values] : object_at(service_, "ulimits").items()) {
       if (values.size() != 2) refuse("has an incomplete ulimit " + limit, "Set both \"soft\" and \"hard\".");
@@ -83,7 +84,9 @@ class ServiceTranslator {
   }
 
  private:
-  void warn(const std::string& predicate) { project_.warnings.push_back(fmt::format("{} {}.", name_, predicate)); }
+  void warn(Cause cause, std::vector<std::string> what = {}, std::string where = {}) {
+    project_.warnings.add(cause, {name_, std::move(what), std::move(where)});
+  }
   [[noreturn]] void refuse(const std::string& predicate, std::string fix) const {
     throw AppProblem{fmt::format("{} {}", name_, predicate), std::move(fix)};
   }
@@ -117,10 +120,10 @@ class ServiceTranslator {
       const std::optional<CommandLine> line = parse_command_line(text_at(service_, key));
       if (!line) refuse(fmt::format("has an invalid {}", key), "Close its quotes, and put parentheses in quotes.");
       if (line->is_cut)
-        warn(
-            fmt::format("runs its {} only up to the first shell operator (; & | < >), as in Compose. For a shell, "
-                        "write sh -c '...'",
-                        key));
+        warn({Weight::kBreaks,
+              "{who} {runs its|run their} {what} only up to the first shell operator (; & | < >), as in Compose. For a "
+              "shell, write sh -c '...'."},
+             {key});
       budget_.spend(Budget::kValueBytes * line->words.size());
       service_[key] = line->words;
     }
@@ -136,9 +139,11 @@ class ServiceTranslator {
       Json command = take_member(service_, "command");
       service_["entrypoint"] = std::move(command);
     } else if (clears_entrypoint) {
-      warn("keeps the image's entrypoint: swarm mode can't clear it without a command");
+      warn(
+          {Weight::kBreaks, "{who} {keeps|keep} the image's entrypoint: swarm mode can't clear it without a command."});
     } else if (clears_command && !service_.contains("entrypoint")) {
-      warn("keeps the image's command: swarm mode can't clear it without an entrypoint");
+      warn({Weight::kBreaks,
+            "{who} {keeps|keep} the image's command: swarm mode can't clear it without an entrypoint."});
     }
   }
 
@@ -151,9 +156,7 @@ class ServiceTranslator {
       value = without_templates(value.get<std::string>());
     }
     if (!passwords.empty())
-      warn(fmt::format(
-          "has {} in its environment, which is stored unencrypted. A secret is safer: write secret://KEY as the value",
-          joined(passwords)));
+      warn({Weight::kAdvice, "{who} {stores|store} {what} unencrypted. Write secret://KEY as the value."}, passwords);
   }
 
   void translate_health_check() {
@@ -167,10 +170,10 @@ class ServiceTranslator {
     const bool is_checked = !list_at(check, "test").empty() && check["test"][0] != "NONE";
     if (is_checked && interval >= kLongInterval && !check.contains("start_period") && !is_scheduled(service_) &&
         text_at(deploy_labels(service_), kHttpsLabel).empty())
-      warn(
-          fmt::format("counts as started only after its first health check, so each deploy of it waits for {}{}. Give "
-                      "the check a start_period, such as 1m",
-                      text_at(check, "interval"), project_.places.of(name_, "healthcheck", "interval")));
+      warn({Weight::kDiffers,
+            "{who} {counts|count} as started only after {its|their} first health check, so each deploy of {it|them} "
+            "waits for {what}{where}. Give the check a start_period, such as 1m."},
+           {text_at(check, "interval")}, project_.places.of(name_, "healthcheck", "interval"));
   }
 
   void translate_security_options() {
@@ -182,8 +185,7 @@ class ServiceTranslator {
         dropped.push_back(each.get<std::string>());
       }
     }
-    if (!dropped.empty())
-      warn(fmt::format("runs without the security_opt {}, which terrace does not support", joined(dropped)));
+    if (!dropped.empty()) warn(kUnsupported, {"the security_opt " + joined(dropped)});
   }
 
   void translate_dns_options() {
@@ -209,9 +211,9 @@ class ServiceTranslator {
     }
     const bool is_migration = object_at(deploy(), "labels").contains(kMigrationLabel);
     if (is_migration && condition == "on-failure" && policy.emplace("max_attempts", kMigrationRetries).second)
-      project_.remark(
-          fmt::format("{0} is tried again {1} times, not for ever. For more, write restart: on-failure:COUNT.", name_,
-                      kMigrationRetries));
+      warn({Weight::kNote,
+            "{who} {is|are} tried again {what} times, not for ever. For more, write restart: on-failure:COUNT."},
+           {std::to_string(kMigrationRetries)});
     if (condition.empty() && is_awaited && !is_job()) condition = "on-failure";
     if (condition.empty() && policy.empty()) return;
     condition = condition == "no" || condition == "false" || condition == "none" ? "none"
@@ -221,12 +223,16 @@ class ServiceTranslator {
     service_["deploy"]["restart_policy"] = std::move(policy);
     if (is_job() || is_scheduled(service_)) return;
     if (condition != "any" && !text_at(object_at(deploy(), "labels"), kHttpsLabel).empty())
-      project_.remark(name_ + " is public, so it restarts whenever it exits.");
+      warn({Weight::kNote, "{who} {is|are} public, so {it|each} restarts whenever it exits."});
     if (condition == "none" && text_at(deploy(), "mode") == "global")
-      warn(fmt::format("is global, and is not restarted after its node reboots{}. To restart it, set restart: always",
-                       project_.places.of(name_, "restart")));
+      warn({Weight::kDiffers,
+            "{who} {is|are} global, and {is|are} not restarted after {its|their} node reboots{where}. To restart "
+            "{it|them}, set restart: always."},
+           {}, project_.places.of(name_, "restart"));
     if (condition == "any" && is_awaited)
-      warn("restarts whenever it exits, although other services wait for it to complete. Set restart: on-failure");
+      warn({Weight::kBreaks,
+            "{who} {restarts whenever it exits|restart whenever they exit}, although other services wait for {it|them} "
+            "to complete. Set restart: on-failure."});
   }
 
   // Moves a value to the path below `deploy` where swarm mode reads it.
@@ -287,8 +293,9 @@ class ServiceTranslator {
     if (key == "node.platform.os" && (value == "linux") != is_equal) refuse(never, "All nodes run Linux.");
     const bool is_our_label = key == "node.labels.role" || key == "node.labels.zone" || key == "node.labels.instance";
     if (is_equal && key.find(".labels.") != std::string::npos && !is_our_label)
-      warn(fmt::format("waits for a node with \"{}\". New nodes have only the labels role, zone and instance",
-                       constraint));
+      warn({Weight::kBreaks,
+            "[{who} {waits|wait} for a node with {what}]. New nodes have only the labels role, zone and instance."},
+           {fmt::format("\"{}\"", constraint)});
   }
 
   Project& project_;
@@ -305,24 +312,25 @@ bool sets_up_a_server(const Json& service) {
 }
 
 void check_dependency(Project& project, const std::string& name, const std::string& other, const Json& dependency) {
-  const auto warn = [&](const std::string& fault, const std::string& edit) {
-    project.warnings.push_back(
-        fmt::format("{} {}{}. {}.", name, fault, project.places.of(name, "depends_on", other), edit));
+  const auto warn = [&](Cause cause) {
+    project.warnings.add(cause, {name, {other}, project.places.of(name, "depends_on", other), {project.name}});
   };
   const Json& services = project.document["services"];
   const std::string condition = text_at(dependency, "condition");
   if (flag_at(dependency, "restart"))
-    warn(fmt::format("is not restarted when only {} changes", other),
-         fmt::format("If it does not connect again by itself, run \"terrace apps restart {} {}\" after such a deploy. "
-                     "Otherwise remove restart: true from its depends_on",
-                     project.name, name));
+    warn({Weight::kDiffers,
+          "{who} {is|are} not restarted when only {what} {what:changes|change}{where}. If {it|one} does not connect "
+          "again by itself, run \"terrace apps restart {also} SERVICE\" after such a deploy. Otherwise remove restart: "
+          "true from its depends_on."});
   if (dependency.value("required", Json(true)) == false && condition != "service_started")
-    warn(fmt::format("does not start if {} fails, despite required: false", other),
-         fmt::format("A failure of {} fails the deploy. Make it succeed, or give it a profile", other));
+    warn({Weight::kDiffers,
+          "[{who} {does|do} not start if {what} fails], despite required: false{where}. A failure of {what} fails the "
+          "deploy. Make it succeed, or give it a profile."});
   if (condition == "service_started" && object_at(services, other.c_str()).contains("healthcheck") &&
       sets_up_a_server(object_at(services, name.c_str())))
-    warn(fmt::format("seems to set up {0}, but a swarm resolves that name only once {0} is healthy", other),
-         fmt::format("Give {} a healthcheck that passes before its set-up", other));
+    warn({Weight::kBreaks,
+          "[{who} {seems|seem} to set up {what}], but a swarm resolves {what:that|such a} name only once {what} "
+          "{what:is|are} healthy{where}. Give {what} a healthcheck that passes before its set-up."});
 }
 
 // The swarm leader orders a rollout by them.
@@ -345,8 +353,10 @@ void note_reserved_memory(Project& project) {
     const Json& reserved = object_at(object_at(object_at(service, "deploy"), "resources"), "reservations");
     const int64_t bytes = parse_bytes(text_at(reserved, "memory")).value_or(0);
     if (bytes >= kSmallestWorkerBytes)
-      project.remark(fmt::format("{} reserves {} MiB, so it needs larger workers than the default t3.micro with 1 GiB.",
-                                 name, bytes >> 20));
+      project.warnings.add({Weight::kNote,
+                            "[{who} {reserves|reserve} {what} MiB], so {it needs|they need} larger workers than the "
+                            "default t3.micro with 1 GiB."},
+                           {name, {std::to_string(bytes >> 20)}});
   }
 }
 

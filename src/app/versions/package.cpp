@@ -55,9 +55,10 @@ AppPackage package_of(const std::string& app, const FileReader& read, const Vari
   package.composition = std::move(*composition);
   package.secrets = std::move(project.secrets);
   package.sources = std::move(project.sources);
-  for (const std::string& each : project.warnings) package.warnings.push_back(printable(each));
-  for (const std::string& each : project.harmless) package.harmless.insert(printable(each));
-  for (const std::string& each : project.translations) package.translations.push_back(printable(each));
+  for (const auto& [weight, text] : project.warnings.list()) {
+    (weight == compose::Weight::kTranslation ? package.translations : package.warnings).push_back(printable(text));
+    if (weight == compose::Weight::kNote) package.harmless.insert(package.warnings.back());
+  }
   package.builds = std::move(project.builds);
   package.https_proxies = std::move(project.https_proxies);
   package.passwords = std::move(project.passwords);

@@ -18,9 +18,9 @@ struct AppPackage {
   Composition composition;                               // as the swarm leader reads them
   std::map<std::string, compose::SecretSource> secrets;  // by key, without those that `terrace apps secret` sets
   std::vector<std::string> sources;                      // the files of the folder that it was built from
-  std::vector<std::string> warnings;                     // whole sentences
-  std::set<std::string> harmless;                        // these three are as in compose::Project
-  std::vector<std::string> translations;
+  std::vector<std::string> warnings;                     // whole sentences, the weightiest first
+  std::set<std::string> harmless;                        // those warnings that ask for no action
+  std::vector<std::string> translations;                 // what has become of the project's paths and builds
   compose::Builds builds;
   std::set<std::string> https_proxies;  // these two are as in compose::Project
   std::set<std::string> passwords;

@@ -56,8 +56,8 @@ std::vector<std::string> changed_parts(const nlohmann::json& before, const nlohm
 
 // A remark stays the same when an edit moves its line.
 std::string hash_of_remark(std::string remark) {
-  static const RE2 kLine(R"(:\d+\))");
-  RE2::GlobalReplace(&remark, kLine, ")");
+  static const RE2 kLines(R"(:\d+(?:, \d+)*([;)]))");
+  RE2::GlobalReplace(&remark, kLines, R"(\1)");
   return short_hash(remark);
 }
 
@@ -72,17 +72,20 @@ std::set<std::string> report_remarks(Reporter& reporter, const app::AppPackage& 
     if (is_known) ++old;
     return !is_known;
   };
-  for (const std::string& each : package.translations) {
-    if (is_new(each, old_notes)) reporter.note(each);
+  std::vector<std::string> notes;
+  for (const std::string& each : package.warnings) {
+    if (package.harmless.contains(each)) {
+      notes.push_back(each);
+    } else if (is_new(each, old_warnings)) {
+      reporter.caution(each);
+    }
   }
+  notes.insert(notes.end(), package.translations.begin(), package.translations.end());
   bool has_heading = false;
-  for (const std::string& each : package.warnings) {
-    if (!package.harmless.contains(each) || !is_new(each, old_notes)) continue;
-    if (!std::exchange(has_heading, true)) reporter.note("Harmless differences from docker compose, and notes:");
+  for (const std::string& each : notes) {
+    if (!is_new(each, old_notes)) continue;
+    if (!std::exchange(has_heading, true)) reporter.note("Notes:");
     reporter.remark(each, Reporter::Remark::kItem);
-  }
-  for (const std::string& each : package.warnings) {
-    if (!package.harmless.contains(each) && is_new(each, old_warnings)) reporter.caution(each);
   }
   std::vector<std::string> counts;
   if (old_warnings > 0) counts.push_back(count_text(old_warnings, "warning"));

@@ -8,8 +8,8 @@
 
 namespace terrace::cluster {
 
-// Reports the translations and the warnings of a project, with the harmless ones as one group. Only counts those whose
-// hashes are `known`. Returns the hashes of all.
+// Reports the warnings of a project, and then its notes and translations as one group. Only counts those whose hashes
+// are `known`. Returns the hashes of all.
 std::set<std::string> report_remarks(Reporter& reporter, const app::AppPackage& package,
                                      const std::set<std::string>& known = {});
 

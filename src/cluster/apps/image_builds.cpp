@@ -117,12 +117,15 @@ Status<> use_images(LocalApp& app, const PinnedImages& images) {
 }  // namespace
 
 Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& options, DeployPlan& plan) {
+  compose::Warnings warnings;
   std::map<std::string, bool> is_pulled;  // by image
   for (const auto& [service, build] : plan.app.package.builds.services) {
     if (!options.builds_all && !build.image.empty() && !is_pulled.contains(build.image))
       is_pulled[build.image] = TRY(can_pull(apps, buildx, plan, service));
     if (is_pulled[build.image]) {
-      apps.reporter.note(fmt::format("{} runs {} as it was pushed. To build it, add -build.", service, build.image));
+      warnings.add(
+          {compose::Weight::kNote, "[{who} {runs|run} {what} as it was pushed]. To build {what:it|them}, add -build."},
+          {service, {build.image}});
       continue;
     }
     if (build.problem) return refused(*build.problem);
@@ -132,13 +135,14 @@ Status<> choose_builds(Apps& apps, const Buildx& buildx, const BuildOptions& opt
   for (const std::string& service : plan.builds) {
     const compose::Build& build = plan.app.package.builds.services.at(service);
     if (is_unbuilt)
-      plan.warn(apps.reporter, fmt::format("{} is not built, and runs {} from Docker Hub, because {} is not listed. To "
-                                           "build it, add -build.",
-                                           service, build.official_image, plan.app.name));
-    for (const std::string& warning : build.warnings) {
-      if (!is_unbuilt && !build.image.empty()) plan.warn(apps.reporter, warning);
-    }
+      warnings.add({compose::Weight::kBreaks,
+                    "{who} {is|are} not built, and {runs|run} {what} from Docker Hub, because {also} is not listed. To "
+                    "build {it|them}, add -build."},
+                   {service, {build.official_image}, "", {plan.app.name}});
+    if (!is_unbuilt && !build.image.empty()) warnings.merge(build.warnings);
   }
+  for (const auto& [weight, text] : warnings.list())
+    weight == compose::Weight::kNote ? apps.reporter.note(text) : plan.warn(apps.reporter, text);
   if (is_unbuilt) plan.builds.clear();
   return {};
 }

@@ -33,6 +33,11 @@ ListingNeed listing_need(const LocalApp& app) {
   return need;
 }
 
+// A deploy may refuse the project for it, so it comes before the other warnings.
+void warn_of_refusal(LocalApp& app, const AppProblem& problem) {
+  app.package.warnings.insert(app.package.warnings.begin(), problem.summary + ". " + problem.detail);
+}
+
 // Only cluster.tfvars tells whether the application has host_access.
 Status<AppProblem> check_as_listed(LocalApp& app, const Values* values) {
   ListingNeed need = listing_need(app);
@@ -47,7 +52,7 @@ Status<AppProblem> check_as_listed(LocalApp& app, const Values* values) {
   const AppProblem problem{admitted.error().summary,
                            fmt::format("{} {}, so it is listed. {}", app.name, need.reason, admitted.error().detail)};
   if (values != nullptr && need.is_certain) return Failure{problem};
-  app.package.warnings.push_back(problem.summary + ". " + problem.detail);
+  warn_of_refusal(app, problem);
   return {};
 }
 
@@ -75,7 +80,7 @@ Result<LocalApp, AppProblem> check_project(const AppFolder& folder, const Variab
     taken.has_dns_port = true;
   }
   for (const AppProblem& each : app::address_conflicts(app.name, app.package.composition, {}, taken))
-    app.package.warnings.push_back(each.summary + ". " + each.detail);
+    warn_of_refusal(app, each);
   return app;
 }
 

@@ -136,7 +136,7 @@ class Check(InFolder):
         done = self.check(self.folder)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("    image: web:1\n", done.stdout)
-        self.assertIn("A local volume is on the disk of one node", done.stderr)
+        self.assertIn("has a local volume, so it waits", done.stderr)
         self.assertNotIn("first-value", done.stdout + done.stderr + self.check("-json", self.folder).stdout)
 
     def test_exits_with_1_where_a_deploy_is_refused(self):

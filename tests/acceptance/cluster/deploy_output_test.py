@@ -83,6 +83,7 @@ class DeployOutput(cluster.AppliedCase, reports.Reports):
         self.assertNotEqual(wanted(), before)
 
     def test_remarks_are_wrapped(self) -> None:
+        self.write(web=WEB, admin={"image": "admin:1", "ports": ["127.0.0.1:9090:80"]})
         self.assertGreater(min(len(max(each, key=len)) for each in (self.harmless, self.remarks - self.harmless)), 78)
         self.assertEqual(self.printed("deploy", "-detach"), self.remarks)
         lines = self.said.partition("Deploying")[0].splitlines()

@@ -67,7 +67,7 @@ class Mounts(InRepository):
         self.assertIn(
             {"type": "tmpfs", "target": "/etc/x", "read_only": True}, result["stack"]["services"]["web"]["volumes"]
         )
-        self.assertEqual(len(result["translations"]), 2)
+        self.assertEqual(result["translations"], ["./conf (3 files), ./start are shipped, read-only."])
         self.write({"conf/a b$c.conf": "changed"})
         self.assertNotEqual(self.check()["version"], result["version"])
 
@@ -113,20 +113,17 @@ class Mounts(InRepository):
             for (name, target), (path, mode) in mounts.items():
                 services[name]["volumes"].append(f"{path}:{target}{mode}")
             self.write({"compose.yaml": {"services": services, "volumes": {"data": {}}}})
-            warnings = [each for each in self.check()["warnings"] if "mount a named volume" in each]
-            advised = {
-                frozenset((target, mode) for _, target, mode in edits): {key for key, _, _ in edits}
-                for edits in (re.findall(r'"([\w-]+):(/[\w/]+)(:ro)?"', each) for each in warnings)
-            }
+            (warning,) = [each for each in self.check()["warnings"] if "mount a named volume" in each]
+            advised = {}
+            for key, target, mode in re.findall(r'"([\w-]+):(/[\w/]+)(:ro)?"', warning):
+                advised.setdefault(key, set()).add((target, mode))
             written = {path for path, mode in mounts.values() if not mode}
-            expected = {
-                frozenset((target, mode) for (_, target), (other, mode) in mounts.items() if other == path)
+            expected = [
+                sorted((target, mode) for (_, target), (other, mode) in mounts.items() if other == path)
                 for path in written
-            }
-            self.assertEqual((set(advised), len(warnings)), (expected, len(written)), seed)
-            keys = [key for each in advised.values() for key in each]
-            self.assertEqual(len(set(keys) - {"data"}), len(written), (seed, keys))
-            self.assertEqual(len(keys), len(written), (seed, keys))
+            ]
+            self.assertCountEqual(map(sorted, advised.values()), expected, seed)
+            self.assertNotIn("data", advised, seed)
 
     def test_a_reader_of_a_nested_folder_is_refused(self):
         for mounts in ("./d:/a", "./d/media:/b:ro"), ("./d:/a:ro", "./d/media:/b"):
@@ -207,6 +204,12 @@ class Options(InRepository):
         for option in "-f=none.yaml", "-env-file=none", "-upload=none":
             self.check(*files, option, valid=False)
 
+    def test_a_variable_that_the_command_overrides_gets_no_warning(self):
+        self.write({"compose.yaml": {"services": {"web": {"image": "a:${TAG}"}}}})
+        self.write({".env": "TAG=1\nTERRACE_CLUSTER=a\nTERRACE_REGION=b\n"})
+        expected = ["TERRACE_CLUSTER and TERRACE_REGION in .env are not used."]
+        self.assertEqual(self.check("-set=TAG=2")["warnings"], expected)
+
     def test_each_error_is_listed_whatever_others_there_are(self):
         faults = [
             {"enviroment": {"A": "1"}},
@@ -233,7 +236,7 @@ class Options(InRepository):
             self.write({"compose.yaml": {"services": services}})
             result = self.check(valid=False)
             self.assertEqual(len(result["errors"]), len(chosen), (chosen, result))
-        self.assertRegex(self.run_check().stderr.splitlines()[-1], rf"can't be deployed: {len(chosen)} error")
+        self.assertRegex(self.run_check().stderr.splitlines()[0], rf"can't be deployed: {len(chosen)} error")
 
     def test_harmless_warnings_are_apart_from_those_of_ports(self):
         web = {"image": "a", "platform": "linux/amd64", "ports": ["80:8080", "127.0.0.1:5432:5432"]}
@@ -243,7 +246,7 @@ class Options(InRepository):
         (proxy,) = (each for each in result["warnings"] if each not in (platform, loopback))
         self.assertIn("does not publish port 5432", loopback)
         self.assertIn('terrace.https: "HOST:8080"', proxy)
-        self.assertEqual(self.run_check().stderr.splitlines()[-1], "shop can be deployed, with 1 warning.")
+        self.assertEqual(self.run_check().stderr.splitlines()[0], "shop can be deployed, with 1 warning.")
 
     def test_a_secret_of_a_build_is_not_stored_and_an_unused_build_needs_no_variable(self):
         built = {"build": {"context": ".", "secrets": ["npm"]}}

@@ -129,19 +129,23 @@ TEST(AppsPackage, TranslatesForSwarmMode) {
   EXPECT_EQ(plain->composition.document["networks"]["default"]["driver_opts"], Json::object());
 }
 
+TEST(AppsPackage, AVolumeWithoutANameKeepsItsKey) {
+  EXPECT_EQ(web_of(web_service_with("volumes: [/b]"))["volumes"][0]["source"], "web-b-cf3d17");
+}
+
 TEST(AppsPackage, WarnsOfWhatChanges) {
   const std::vector<std::pair<AppFiles, std::string>> cases = {
       {web_service_with("build: ."), "web runs a as it was pushed"},
       {web_service_with("privileged: true, pid: host"), "web runs without pid, privileged, which"},
       {web_service_with("networks: {default: {ipv4_address: 10.0.0.9}}"), "without networks.ipv4_address"},
-      {web_service_with("environment: {DB_PASSWORD: x}"), "web has DB_PASSWORD in its environment"},
+      {web_service_with("environment: {DB_PASSWORD: x}"), "web stores DB_PASSWORD unencrypted"},
       {web_service_with("environment: [NONE]"), "web runs without NONE, which .env does not set"},
       {web_service_with("env_file: [{path: ../x.env, required: false}]"), "web runs without ../x.env"},
       {web_service_with("deploy: {mode: global, restart_policy: {condition: none}}"), "is not restarted"},
       {web_service_with("command: a && b"), "only up to the first shell operator"},
       {web_service_with("ports: [{target: 80, host_ip: 127.0.0.1}]"), "does not publish port 80"},
       {web_service_with("volumes: ['data:/a', /b]", "volumes: {data: }"),
-       "while no node has that disk: data, web-b-cf3d17."},
+       "web has a local volume, so it waits while no node has that disk."},
       {web_service_with("volumes: [/b], deploy: {mode: global}"), "not backed up"},
       {web_service_with("volumes: ['/srv:/a']"), "is lost with that node: /srv."},
       {web_service_with("volumes: ['/var/run/docker.sock:/s']"), "root access to its node"},

@@ -169,7 +169,8 @@ TEST(AppsStopOrder, WarnsWhereANodeHasLessTime) {
                                   "{image: a, stop_grace_period: 2h}}")
                                   .composition;
   EXPECT_THAT(cut_grace_warnings(project, false), ElementsAre(HasSubstr("only for an hour")));
-  EXPECT_THAT(cut_grace_warnings(project, true), ElementsAre(HasSubstr("b has"), HasSubstr("Spot")));
+  EXPECT_THAT(cut_grace_warnings(project, true),
+              ElementsAre(testing::AllOf(testing::StartsWith("b has"), HasSubstr("; c has"), HasSubstr("Spot"))));
 }
 
 TEST(AppsStopOrder, NamesTheEditForAProgramBehindItsOwnProxy) {

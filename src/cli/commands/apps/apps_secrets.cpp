@@ -40,11 +40,12 @@ Status<> check_settable(Apps& apps, const std::string& app, const std::string& k
 Result<int> store_and_deploy(Context& context, const AppsCommand& command, Apps& apps,
                              const cluster::SecretValues& values) {
   const std::string& app = command.rest[0];
+  compose::Warnings warnings;
   for (const auto& [key, value] : values) {
     if (compose::has_reference(value))
-      apps.reporter.caution(
-          compose::unfilled_reference_warning(values.size() == 1 ? "The value" : "The value of " + key));
+      warnings.add(compose::kUnfilledReference, {values.size() == 1 ? "The value" : key});
   }
+  for (const std::string& each : warnings.texts()) apps.reporter.caution(each);
   if (const auto request = TRY(cluster::set_secrets(apps, app, values))) return command.await(apps, *request);
   if (command.json) context.print_json({{"name", app}, {"state", "stored"}});
   apps.reporter.say(fmt::format("{} of {} {} set.", fmt::join(std::views::keys(values), ", "), app,

@@ -254,13 +254,12 @@ Result<LocalApp, AppProblem> AppFolder::read(const std::string& name, const Vari
   const compose::ProjectOptions options{options_.files, options_.env_files, &local, std::move(earlier),
                                         container_network};
   app::AppPackage package = TRY(app::package_application(name, read, with_assignments(variables), options));
-  for (const auto& [variable, value] : with_assignments({}))
-    std::erase(package.warnings, variable + " in .env is not used.");
   std::map<std::string, std::string> secrets = TRY(app::read_secret_values(package, read));
+  compose::Warnings unfilled;
   for (const auto& [key, value] : secrets) {
-    if (compose::has_reference(value))
-      package.warnings.push_back(compose::unfilled_reference_warning("The secret " + key));
+    if (compose::has_reference(value)) unfilled.add(compose::kUnfilledReference, {"The secret " + key});
   }
+  for (const std::string& each : unfilled.texts()) package.warnings.insert(package.warnings.begin(), each);
   TRY(check_build_secrets(package.builds, path(), host_));
   const std::string version = version_of(package.files);
   return LocalApp{name, version, std::move(package), std::move(secrets)};
