@@ -149,23 +149,29 @@ nlohmann::json check_result(const Result<LocalApp, AppProblem>& app) {
           {"stack", stack}};
 }
 
-int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app) {
+// A program that reads standard output always gets the stack. On a terminal, it would bury the verdict.
+int print_check(Context& context, cluster::Reporter& reporter, const Result<LocalApp, AppProblem>& app,
+                bool wants_yaml) {
   if (!app.ok()) {
+    reporter.note(fmt::format("The project can't be deployed: {}.", count_text(app.error().more.size() + 1, "error")));
     context.fail(app.error().summary, app.error().detail);
     for (const auto& each : app.error().more) context.fail(each.summary, each.detail);
-    reporter.note(fmt::format("The project can't be deployed: {}.", count_text(app.error().more.size() + 1, "error")));
     return 1;
   }
   const app::AppPackage& package = app->package;
-  context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
-  if (!app->secrets.empty())
-    context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
-  context.print(yaml_text(masked_project(*app).first));
-  cluster::report_remarks(reporter, package);
   const auto needs_look = [&](const std::string& each) { return !package.harmless.contains(each); };
   const auto warnings = static_cast<size_t>(std::ranges::count_if(package.warnings, needs_look));
   reporter.note(fmt::format("{} can be deployed{}.", app->name,
                             warnings == 0 ? "" : ", with " + count_text(warnings, "warning")));
+  cluster::report_remarks(reporter, package);
+  if (!wants_yaml && context.terminal.is_live()) {
+    reporter.note("To see what would be deployed, add -yaml.");
+    return 0;
+  }
+  context.print(fmt::format("# {}, from {}\n", app->name, visible(joined(package.sources))));
+  if (!app->secrets.empty())
+    context.print(fmt::format("# A deploy stores these secrets: {}\n", joined(stored_secrets(*app))));
+  context.print(yaml_text(masked_project(*app).first));
   return 0;
 }
 
@@ -243,14 +249,17 @@ Result<cluster::ScaleChanges> parse_scales(const Arguments& rest) {
 int apps_check_command(Context& context, const Arguments& arguments) {
   FolderFlags folder;
   std::string cluster_name;
-  bool json = false;
+  bool json = false, yaml = false;
   Flags flags("apps check [options] [FOLDER]",
-              "Reads the application in a folder as a deploy does, and prints what would be deployed, without the "
-              "values of secrets and passwords. Lists all errors, and exits with 1 if a deploy would refuse its files. "
-              "It needs no cluster and no credentials, so the TERRACE_ variables may have placeholders. Outside the "
-              "cluster directory, a rule that depends on cluster.tfvars is only a warning.");
+              "Reads the application in a folder as a deploy does, and says whether it can be deployed. Lists all "
+              "errors and warnings, and exits with 1 if a deploy would refuse its files. It needs no cluster and no "
+              "credentials, so the TERRACE_ variables may have placeholders. Outside the cluster directory, a rule "
+              "that depends on cluster.tfvars is only a warning.");
   folder.add_to(flags);
   flags.text("cluster", &cluster_name, "NAME", "The value of TERRACE_CLUSTER. The cluster directory is not read.");
+  flags.boolean("yaml", &yaml,
+                "Also print what would be deployed, without the values of secrets and passwords. That is the default "
+                "if standard output is a file or a pipe.");
   flags.boolean("json", &json, "Print the result as JSON.");
   Arguments rest;
   if (auto code = context.parse_by_usage(flags, arguments, &rest)) return *code;
@@ -261,7 +270,7 @@ int apps_check_command(Context& context, const Arguments& arguments) {
     const Result<cluster::AppFolder, AppProblem> opened = folder.open(directory, processes, rest);
     const Result<LocalApp, AppProblem> read =
         opened.ok() ? cluster::check_project(*opened, variables, values) : Failure{opened.error()};
-    if (!json) return print_check(context, directory.reporter, read);
+    if (!json) return print_check(context, directory.reporter, read, yaml);
     context.print(json_text(check_result(read), 2) + "\n");
     return read.ok() ? 0 : 1;
   });
