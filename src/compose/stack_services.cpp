@@ -354,8 +354,8 @@ void note_reserved_memory(Project& project) {
     const int64_t bytes = parse_bytes(text_at(reserved, "memory")).value_or(0);
     if (bytes >= kSmallestWorkerBytes)
       project.warnings.add({Weight::kNote,
-                            "[{who} {reserves|reserve} {what} MiB], so {it needs|they need} larger workers than the "
-                            "default t3.micro with 1 GiB."},
+                            "[{who} {reserves|reserve} {what} MiB], so {it needs|they need} larger workers than a "
+                            "t3.micro with 1 GiB."},
                            {name, {std::to_string(bytes >> 20)}});
   }
 }
