@@ -233,6 +233,7 @@ Result<bool> ClusterCertificates::bring_up(bool replaces_root) {
 }
 
 Result<bool> ClusterCertificates::create(bool for_all_stacks) {
+  TRY(directory_.connect());
   with_site_ = for_all_stacks && (!directory_.was_created("etcd") || directory_.was_created("elb-dockerhub"));
   TRY(begin_change("certs create"));
   TRY(catch_up());

@@ -30,8 +30,7 @@ class ClusterCertificates {
   // Fails if the version that the stored index names is gone.
   Status<> check_stored() const;
   // These two return whether they have issued a certificate. Without names, renew() takes those that expire soon.
-  // With `for_all_stacks`, create() makes the site's certificate wherever `up all` may need it, whatever the values ask
-  // for.
+  // With `for_all_stacks`, create() makes the site's certificate wherever `up all` may need it.
   Result<bool> create(bool for_all_stacks);
   Result<bool> renew(const std::vector<std::string>& names, Renewal how);
   Status<> fetch();
