@@ -20,7 +20,8 @@ void translate_network_mode(Project& project, const std::string& name, Json& ser
   const std::string mode = text_at(service, "network_mode");
   service.erase("network_mode");
   if (!mode.empty() && !object_at(service, "networks").empty())
-    throw AppProblem{name + " has both network_mode and networks", "Remove one of them."};
+    throw AppProblem{name + " has both network_mode and networks",
+                     "Remove one of them. The label terrace.https counts as a network."};
   if (!mode.empty() && mode != "host")
     project.warnings.add({Weight::kBreaks,
                           "[{who} {runs|run} without network_mode: {what}], which Docker's swarm mode does not "

@@ -124,7 +124,7 @@ class PortTranslator {
     if (!local.empty())
       project_.warnings.add(
           {Weight::kNote,
-           "{who} {does|do} not publish {what:port|ports} {what}, which {what:is|are} only for 127.0.0.1. The "
+           "[{who} {does|do} not publish port {what}]: such a port is only for 127.0.0.1. The "
            "application's services reach {it|them} by name."},
           {name, {*local.begin() + (local.size() > 1 ? fmt::format(" and {} more", local.size() - 1) : "")}});
     if (is_dropped)

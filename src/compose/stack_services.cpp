@@ -355,7 +355,7 @@ void note_reserved_memory(Project& project) {
     if (bytes >= kSmallestWorkerBytes)
       project.warnings.add({Weight::kNote,
                             "[{who} {reserves|reserve} {what} MiB], so {it needs|they need} larger workers than a "
-                            "t3.micro with 1 GiB."},
+                            "t3.micro with 1 GiB. A t3.small has 2 GiB."},
                            {name, {std::to_string(bytes >> 20)}});
   }
 }

@@ -91,7 +91,7 @@ class KeepingData(DataCase):
     def a_database_stays_with_its_volume_until_its_disk_is_lost(self) -> None:
         database = DATABASE | {"volumes": ["data:/data"]}
         said = self.deploy("shop", {"db": database}, volumes={"data": {}})
-        self.assertIn("Its tasks wait while", " ".join(said.split()))
+        self.assertIn("waits while no node has that disk", " ".join(said.split()))
         first = self.containers("shop_db")
         (home,) = first
         instance = self.swarm.nodes("worker")[home]["id"]

@@ -347,7 +347,7 @@ int unknown_command(const Context& context, std::string_view name) {
 
 // `words` are those after "help": none, "all", or a command with or without its subcommand.
 int show_help(Context& context, const Arguments& words) {
-  const bool has_topic = !words.empty() && !words[0].starts_with('-');
+  const bool has_topic = !words.empty() && !words[0].starts_with('-') && !is_help(words[0]);
   if (!has_topic || words[0] == "all") {
     context.print(has_topic ? whole_help() : kProgramUsage + overview_text());
     return 0;
@@ -355,8 +355,7 @@ int show_help(Context& context, const Arguments& words) {
   const auto command = std::ranges::find(commands(), words[0], &Command::name);
   if (command == commands().end()) return unknown_command(context, words[0]);
   Arguments arguments = {"-help"};
-  if (words.size() > 1 && subcommands_of(context, *command).contains(words[1]))
-    arguments.insert(arguments.begin(), words[1]);
+  if (words.size() > 1 && !subcommands_of(context, *command).empty()) arguments.insert(arguments.begin(), words[1]);
   return command->run(context, arguments);
 }
 

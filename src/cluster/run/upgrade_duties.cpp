@@ -57,6 +57,15 @@ std::vector<std::string> upgrade_duties(FileSystem& files, const PlatformText& b
        "A deploy now stops where it would lose data, drop a restriction, or ignore a variable of the shell. A port on "
        "127.0.0.1 is no longer published. Run \"terrace apps deploy -dry-run\" for each project: it names the edit."},
       {is_before_0_5 && has_containers,
+       "After the rolls, deploy each application again. Until then, the files in an image's own VOLUME go with their "
+       "task, and a further replica gets an empty copy of a volume."},
+      {is_before_0_5 && has_containers,
+       "Each disk with volumes now gets snapshots, for about $0.05 a month for each GiB written. For none, set "
+       "disk_snapshot_minutes = 0."},
+      {is_before_0_5,
+       "etcd now restores its newest snapshot once all its instances are terminated. To choose one yourself, first run "
+       "\"terrace autorepair pause\"."},
+      {is_before_0_5 && has_containers,
        "A database keeps its image's digest until you change the tag or add -pull=always. A lost volume without a "
        "backup waits for \"terrace apps volumes create\". \"terrace apps run\" needs -stdin or </dev/null in a pipe. "
        "Check your scripts."},

@@ -151,6 +151,14 @@ class New(Case):
         self.add_values("applications = { shop = { database = true } }\n")
         self.assertIn("aws_db_instance", self.terrace("plan"))
 
+    def test_production_costs_what_the_manual_says(self) -> None:
+        self.new(*SITE, "-alarm-email=ops@example.com")
+        self.add_values('etcd_size = 3\netcd_instance_type = "t3.small"\n')
+        self.add_values("worker_size = { min = 2, desired = 2, max = 3 }\n")
+        (price,) = re.findall(r"These stacks cost (about \$\d+ a month)", self.terrace("plan"))
+        for page in "README.md", "docs/start/costs.md":
+            self.assertIn(price, (world.ROOT / page).read_text())
+
     def test_the_steps_of_0_4_still_create_everything(self) -> None:
         self.new()
         self.environment["TERRACE_CA_PASSPHRASE"] = "correct horse battery"

@@ -116,6 +116,7 @@ class Slips(unittest.TestCase):
             ("snapshots", 1, "etcd snapshots"),
             ("apps up", 127, "deploy"),
             ("apps ps", 127, "status"),
+            ("help apps deplyo", 127, "deploy"),
         ):
             with self.subTest(line):
                 self.assertIn(f'Did you mean "{meant}"?', self.error(line, code))

@@ -132,6 +132,7 @@ class Upgrade(unittest.TestCase):
         releases = list(sections)
         self.assertEqual(releases[0], json.loads(self.terrace("version", "-json"))["terrace_version"])
         self.assertNotIn("terrace permissions", " ".join(self.duties_after(releases[0])))
+        self.assertIn("deploy each application again", " ".join(self.duties_after("0.4.0")))
         for release, before in itertools.pairwise(releases[: releases.index("0.3.0") + 1]):
             with self.subTest(release):
                 added = self.duties_after(before) - self.duties_after(release)

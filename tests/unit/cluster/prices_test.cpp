@@ -132,22 +132,9 @@ TEST(Costs, TheGuideNamesTheSame) {
     ASSERT_NE(at, std::string::npos) << stack;
     EXPECT_NEAR(std::strtod(guide.c_str() + at + row.size(), nullptr), cost(stack, site), 0.51) << stack;
   }
-  Values production = site;
-  production.all.emplace("etcd_size", lang::Value::number(lang::Number(int64_t{3})));
-  production.all.emplace("etcd_instance_type", lang::Value::string("t3.small"));
-  production.all.emplace("worker_size", object("desired", 2));
-  production.all.emplace("alarm_emails",
-                         lang::Value::list(lang::Type::string(), {lang::Value::string("ops@example.com")}));
-  const std::string readme = files.read("README.md").value();
   for (const Costs& costs :
        {monthly_costs(site, {"etcd", "worker", "route53", "https", "rds"}, false),
-        monthly_costs(production, {"etcd", "worker", "route53", "https", "rds", "alarms"}, false)}) {
-    const std::string price = "about $" + std::to_string(std::lround(costs.total())) + " a month";
-    EXPECT_THAT(guide, HasSubstr(price));
-    EXPECT_THAT(readme, HasSubstr(price));
-  }
-  for (const Costs& costs :
-       {monthly_costs(plain, {"etcd", "worker"}, false),
+        monthly_costs(plain, {"etcd", "worker"}, false),
         monthly_costs(plain, {"etcd", "worker", "admiral", "route53", "elb-ci", "elb-dockerhub", "rds"}, true)})
     EXPECT_THAT(guide, HasSubstr("about $" + std::to_string(std::lround(costs.total())) + " a month"));
   EXPECT_THAT(guide, HasSubstr(std::string("Prices of ") + kPricesOf));
