@@ -1,5 +1,6 @@
 """Applications keep their data, on real Docker Engines. ./terrace-dev lab-test runs these cases."""
 
+import functools
 import pathlib
 import tempfile
 import time
@@ -46,6 +47,25 @@ class DataCase(AppsCase):
 
     def until_held(self, service: str) -> None:
         until("it is held", lambda: "instance" in self.spec(service, ".Spec.TaskTemplate.Placement"), 60)
+
+
+class ForgottenTask(DataCase):
+    def test_a_task_starts_although_its_service_has_changed_while_it_waited(self) -> None:
+        self.begin_with_image("-workers=1")
+        manager = functools.partial(self.swarm.docker, "etcd-1")
+        node = manager("node", "ls", "--quiet", "--filter=role=worker").strip()
+        manager("node", "update", "--label-add=fits=yes", node)
+        web = with_deploy(DATABASE | {"tmpfs": ["/data"]}, placement={"constraints": ["node.labels.fits == yes"]})
+        self.deploy("shop", {"web": web})
+        manager("node", "update", "--label-add=fits=no", node)
+        states = "service", "ps", "--format={{.DesiredState}} {{.CurrentState}}", "shop_web"
+        until("the task waits", lambda: "Running Pending" in manager(*states))
+        manager("service", "update", "--detach", "--label-add=changed=yes", "shop_web")
+        # The scheduler fails to place both tasks in one pass.
+        manager("service", "create", "--detach", "--name=other", "--constraint=node.labels.fits==yes", "box:1", "sh")
+        until("it has tried again", lambda: "no suitable node" in manager("service", "ps", "--no-trunc", "other"))
+        manager("node", "update", "--label-add=fits=yes", node)
+        until("the service runs", lambda: self.containers("shop_web"), 90, lambda: manager("service", "ps", "shop_web"))
 
 
 class KeepingData(DataCase):

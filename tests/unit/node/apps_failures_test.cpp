@@ -403,6 +403,34 @@ TEST(AppsRollout, ASlotThatDockerHasLeftEmptyGetsATaskIfItsPolicyAlwaysGivesOne)
   }
 }
 
+TEST(AppsRollout, TasksThatDockersSchedulerMayHaveForgottenAreReplacedOnceIfNoOtherWouldBe) {
+  for (const std::string other : {"", "pending", "running", "complete"}) {
+    for (const int created : {-5, 5}) {
+      SCOPED_TRACE(fmt::format("{}, {}", other, created));
+      Swarm swarm;
+      Json& service = swarm.add_service("web");
+      service["Spec"]["TaskTemplate"] = {{"RestartPolicy", {{"Condition", "on-failure"}}}};
+      service["PreviousSpec"] = service["Spec"];
+      swarm.add_task("web", "pending", created);
+      if (!other.empty()) {
+        service["Spec"]["Mode"]["Replicated"]["Replicas"] = 2;
+        swarm.add_task("web", other, 7);
+        swarm.docker.tasks.back()["Slot"] = 2;
+      }
+      for (Json& task : swarm.docker.tasks) {
+        if (task["Status"]["State"] == "pending") task.erase("NodeID");
+      }
+      EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 29)));
+      const std::optional<Service> nudged = nudged_service(swarm.docker.view(), seconds(kStart + 30));
+      ASSERT_EQ(nudged.has_value(), created < 0 && (other.empty() || other == "pending"));
+      if (!nudged) continue;
+      service["Spec"] = nudged->spec;
+      EXPECT_EQ(service["Spec"]["TaskTemplate"]["ForceUpdate"], 1);
+      EXPECT_FALSE(nudged_service(swarm.docker.view(), seconds(kStart + 99)));
+    }
+  }
+}
+
 TEST(AppsRollout, AnUpdateThatDockerPausesForATaskItHasStoppedGoesOn) {
   for (const std::string order : {"stop-first", "start-first"}) {
     for (const std::string ended : {"shutdown", "orphaned", "failed", "complete", "rejected"}) {

@@ -40,6 +40,16 @@ bool has_empty_slot(const Service& service, const TaskList& tasks, Duration now)
          std::cmp_less(std::ranges::count_if(slots, is_filled), service.replicas);
 }
 
+// Only an update of the task replaces a forgotten one, and that also replaces the others. So all must be waiting.
+bool has_forgotten_tasks(const Service& service, const TaskList& tasks, Duration now) {
+  if (!service.is_replicated() || !service.keeps_tasks || now - service.updated < kStallTime) return false;
+  TaskList live = tasks;
+  std::erase_if(live, [](const SwarmTask* task) { return !task->should_run(); });
+  const auto waits = [](const SwarmTask* task) { return task->state == TaskState::kPending && task->node_id.empty(); };
+  const auto is_older = [&](const SwarmTask* task) { return task->created < service.updated; };
+  return live.size() >= service.replicas && std::ranges::all_of(live, waits) && std::ranges::any_of(live, is_older);
+}
+
 // With start-first, a pending task next to a running one is normal, and the nudge would stop the running one.
 bool needs_nudge(const Service& service, const TaskList& tasks, Duration now) {
   const bool stops_first = service.update.order == UpdateOrder::kStopFirst;
@@ -69,8 +79,11 @@ std::optional<Service> nudged_service(const DockerView& docker, Duration now) {
   std::map<std::string, TaskList> tasks;  // by service
   for (const SwarmTask& task : docker.tasks) tasks[task.service_id].push_back(&task);
   for (const Service& service : docker.services) {
-    if (!service.labels.contains(kDeployLabel) || !needs_nudge(service, tasks[service.id], now)) continue;
+    if (!service.labels.contains(kDeployLabel)) continue;
+    const bool is_forgotten = has_forgotten_tasks(service, tasks[service.id], now);
+    if (!is_forgotten && !needs_nudge(service, tasks[service.id], now)) continue;
     Service nudged = service;
+    if (is_forgotten) force_update(nudged.spec);
     nudged.spec["Labels"][kNudgesLabel] = std::to_string(label_number(service.labels, kNudgesLabel) + 1);
     return nudged;
   }

@@ -4,6 +4,7 @@
 //   It also does when a new task has done its work, or its node has left the swarm.
 // - If Docker stops such a task while it is pending, the task never changes again, and the update waits for it forever.
 // - Docker fills an empty slot only when the service changes. Two updates at once can each stop one task of a slot.
+// - The scheduler forgets a pending task that it fails to place after any change of its service. That needs a new task.
 #pragma once
 
 #include <optional>
