@@ -99,6 +99,14 @@ def wrong_verdicts(
         own = [each for each in failures if each.stream == stream]
         return all(any(each.began <= start + 10 and start <= each.ended for each in own) for start in starts)
 
+    def still_fails(stream: str, verdict: Verdict) -> bool:
+        """Only a new request shows that: an older one may wait on a connection that a fault has cut long ago. What a
+        later step breaks does not show it either."""
+        limit = min((each for each in beginnings if each > verdict.ended), default=float("inf"))
+        later = [each for each in requests if each.stream == stream and verdict.began <= each.began]
+        soon = max(verdict.ended + 10, min((each.began for each in later), default=0))
+        return any(each.error and each.began <= soon and each.ended < limit for each in later)
+
     def was_well(verdict: Verdict) -> bool:
         troubles: list[Request | Outage] = [*failures, *faults]
         return not any(each.began <= verdict.ended and verdict.began - WELL_FOR <= each.ended for each in troubles)
@@ -108,13 +116,10 @@ def wrong_verdicts(
         if verdict.status == "healthy":
             if any(0 <= verdict.began - began <= REPORT_TIMEOUT for began in aws_lost):
                 continue
-            # It must still be failing. What a later step breaks does not show that.
-            soon = min([verdict.ended + 10, *(each for each in beginnings if each > verdict.ended)])
-            streams = sorted({each.stream for each in failures if verdict.ended <= each.ended < soon})
             wrong += [
                 f"{clock(verdict.began)} status is healthy, and {stream} has failed for a minute"
-                for stream in streams
-                if has_failed(stream, verdict.began)
+                for stream in sorted({each.stream for each in failures})
+                if has_failed(stream, verdict.began) and still_fails(stream, verdict)
             ]
         elif verdict.status == "critical" and was_well(verdict):
             wrong.append(f"{clock(verdict.began)} status is critical after two good minutes: {verdict.codes}")

@@ -43,6 +43,12 @@ class Judges(unittest.TestCase):
         self.assertFalse(is_wrong("healthy", 160, [*failing(100, 145), *failing(150, 270)], *two_faults))
         self.assertTrue(is_wrong("healthy", 215, [*failing(100, 145), *failing(150, 270)], *two_faults))
         self.assertFalse(is_wrong("degraded", 160, failing(100, 200)))
+        cut = Request("web", 100, 165, "timeout")
+        self.assertFalse(is_wrong("healthy", 160, [cut, Request("web", 165.5, 166)]))
+        self.assertTrue(is_wrong("healthy", 160, [cut, *failing(166, 167)]))
+        hanging = [Request("web", second, second + 45, "timeout") for second in (95, 140, 185)]
+        self.assertTrue(is_wrong("healthy", 160, hanging))
+
         self.assertFalse(is_wrong("critical", 310, failing(100, 200)))
         self.assertTrue(is_wrong("critical", 330, failing(100, 200)))
         self.assertFalse(is_wrong("critical", 330, [], Outage([], 100, 300)))
