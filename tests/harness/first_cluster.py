@@ -15,7 +15,8 @@ class FirstClusterCase(lab.LabCase):
         account.cwd /= "harbor"
         (block,) = documents.commands("platform/cluster/README.md", "Create the cluster")
         said = account.shell(block.script.strip(), "yes\n")
-        self.assertIn("Authentication Failure", said, "the account's first launch")
+        launches = str(account.aws("autoscaling describe-scaling-activities --auto-scaling-group-name harbor-etcd"))
+        self.assertIn("Authentication Failure", launches, "the account's first launch")
         self.assertIn("The cluster works", said)
         self.assertEqual(sorted(node["role"] for node in account.all_nodes().values()), ["etcd", "worker"])
         self.assertRegex(account.shell("terrace status"), r"(?m)^Healthy\.")  # a slow run prints its progress first
