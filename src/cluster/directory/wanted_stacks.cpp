@@ -43,7 +43,9 @@ bool asks_for_stack(const Values& values, const std::string& stack) {
   if (stack == "https") return values.flag("public_https");
   if (stack == "rds") {
     // By default rds_engines has both engines, which only `up all` and `up rds` mean.
-    const auto has_database = [](const lang::Value& entry) { return lang::truth_of(entry, "database"); };
+    const auto has_database = [](const lang::Value& entry) {
+      return entry.has_content() && lang::truth_of(entry, "database");
+    };
     return !values.texts("rds_engines").empty() &&
            (values.stated.contains("rds_engines") || std::ranges::any_of(listed_values(values), has_database));
   }

@@ -148,6 +148,7 @@ class New(Case):
     def test_a_plain_cluster_costs_what_the_manual_says_and_gets_a_server_for_a_database(self) -> None:
         self.assertIn("about $39 a month", self.new())
         self.assertNotIn("aws_db_instance", self.terrace("plan"))
+        self.terrace("plan", "-var=applications={ shop = null }", expect=1)
         self.add_values("applications = { shop = { database = true } }\n")
         self.assertIn("aws_db_instance", self.terrace("plan"))
 
