@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 import cluster
+import documents
 import world
 
 NOT_UTF8 = "caf\udce9"
@@ -26,8 +27,7 @@ ARGUMENTS = {
 def commands() -> dict[str, tuple[list[str], str]]:
     """Returns the arguments and the help of each command that has -json."""
     found = {}
-    manual = (world.ROOT / "docs/reference/commands.md").read_text()
-    for name, text in re.findall(r"^## (.*)\n\n```\n((?s:.*?))```", manual, re.M):
+    for name, text in documents.help_texts().items():
         if re.search(r"^  -json\s", text, re.M):
             usage = text.splitlines()[0].split()
             flags = [flag for flag in ("-timeout=1s", "-all") if re.search(rf"^  {flag.split('=')[0]}[= ]", text, re.M)]
