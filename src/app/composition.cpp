@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "compose/cron.h"
 #include "compose/https_label.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 #include "docker/fields.h"
 

@@ -11,7 +11,7 @@ namespace {
 
 // A line is: KEY[,KEY...] FORM [one_of=A|B] [short=CHILD] [ignored | harmless | refused: REASON]. Children are
 // indented.
-// A key that restricts a service must not be ignored. stack_restrictions.cpp has those whose value decides.
+// A key that restricts a service must not be ignored. stack/restrictions.cpp has those whose value decides.
 // An ignored flag causes no warning if it is false. acceptance/compose holds this table against Compose's schema.
 constexpr std::string_view kKeyTable = R"(
 name text

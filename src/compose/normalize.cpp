@@ -71,6 +71,8 @@ class Normalizer {
     } else if (name == "external" && value.is_object()) {
       result[name] = true;
       if (value.contains("name")) result["name"] = text(value["name"], below(place, name));
+    } else if (name == "driver_opts" && place.starts_with("volumes.") && value.is_object()) {
+      result[name] = volume_options(value, below(place, name));
     } else {
       result[name] = value_of(*child, child->form == Form::kPath ? without_pwd(value) : value, below(place, name));
     }
@@ -79,6 +81,15 @@ class Normalizer {
       if (context.is_string() && context.get<std::string>().find(':') == std::string::npos)
         context = path(context.get<std::string>());
     }
+  }
+
+  // A device such as ./data is a path of the project. It keeps its leading dot, which tells it from other devices.
+  Json volume_options(Json written, const std::string& place) const {
+    if (written.contains("device")) written["device"] = without_pwd(written["device"]);
+    Json options = pairs(written, place);
+    if (const std::string device = text_at(options, "device"); device.starts_with('.'))
+      options["device"] = shown_path(path(device));
+    return options;
   }
 
   // Compose takes PWD from the shell. At the start of a path, it stands for the application's folder.

@@ -14,7 +14,7 @@
 #include "compose/merge.h"
 #include "compose/normalize.h"
 #include "compose/secret_references.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {

@@ -12,7 +12,7 @@
 #include "app/volumes/replicas.h"
 #include "base/json_fields.h"
 #include "base/try.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::inline app {
 

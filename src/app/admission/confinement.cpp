@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "base/try.h"
 #include "compose/https_label.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::inline app {
 

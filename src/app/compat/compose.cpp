@@ -11,7 +11,7 @@
 #include "app/stack_settings.h"
 #include "base/json_fields.h"
 #include "base/text.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/yaml.h"
 
 namespace terrace::inline app {

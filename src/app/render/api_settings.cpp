@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "compose/merge.h"
 #include "compose/security_option.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::inline app {
 

@@ -3,7 +3,7 @@
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "compose/merge.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::inline app {
 

@@ -10,7 +10,7 @@
 #include "base/json_fields.h"
 #include "compose/files.h"
 #include "compose/labels.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/labels.h"
 
 namespace terrace::inline app {

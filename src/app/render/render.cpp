@@ -14,7 +14,7 @@
 #include "compose/interpolation.h"
 #include "compose/merge.h"
 #include "compose/secret_references.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/labels.h"
 
 namespace terrace::inline app {

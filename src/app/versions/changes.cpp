@@ -7,7 +7,7 @@
 
 #include "base/json_fields.h"
 #include "compose/labels.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::inline app {
 

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "compose/files.h"
 #include "compose/https_label.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/fields.h"
 
 namespace terrace::inline app {

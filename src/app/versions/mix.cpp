@@ -7,7 +7,7 @@
 #include "base/json_fields.h"
 #include "base/try.h"
 #include "compose/interpolation.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/fields.h"
 
 namespace terrace::inline app {

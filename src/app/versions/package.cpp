@@ -11,7 +11,7 @@
 #include "compose/interpolation.h"
 #include "compose/loader.h"
 #include "compose/secret_references.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/yaml.h"
 
 namespace terrace::inline app {

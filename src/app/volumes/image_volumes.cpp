@@ -9,7 +9,7 @@
 #include "base/try.h"
 #include "compose/image_settings.h"
 #include "compose/interpolation.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/labels.h"
 
 namespace terrace::inline app {

@@ -7,7 +7,7 @@
 #include "base/file_system.h"
 #include "base/json_fields.h"
 #include "compose/labels.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "docker/placement.h"
 
 namespace terrace::inline app {

@@ -42,7 +42,7 @@ ListedApp planned_entry(const Cluster& cluster, const std::string& app, bool has
 
 std::string listing_advice(const MissingListing& missing, const std::string& entry) {
   return fmt::format(
-      "Add this entry to applications in cluster.tfvars, and run \"terrace up {}\":\n\n"
+      "Add this entry to applications in cluster.tfvars, next to any others, and run \"terrace up {}\":\n\n"
       "  applications = {{\n    {}\n  }}{}",
       joined(missing.stacks(), " "), entry, missing.needs_database ? "\n  rds_engines = [\"postgres\"]" : "");
 }

@@ -18,7 +18,7 @@
 #include "cluster/apps/rotate.h"
 #include "cluster/apps/secrets.h"
 #include "cluster/apps/shared_data.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::cluster {
 

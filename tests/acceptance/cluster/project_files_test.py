@@ -99,6 +99,32 @@ class Mounts(InRepository):
                 shutil.rmtree(self.folder / ".git")
         self.assertEqual(volumes, {"data-3a6eb0"}, "data is kept under this key")
 
+    def test_a_volume_that_binds_a_folder_of_the_project_is_a_mount_of_that_folder(self):
+        self.write({"conf/app.ini": "a"})
+        for seed in range(20):
+            generator = random.Random(seed)
+            folder, mode = generator.choice(["conf", "data", "a/b"]), generator.choice(["", ":ro"])
+            expected = self.mounting(f"./{folder}:/a{mode}")
+            base = generator.choice(["", "sub/"])
+            start = generator.choice(["../" if base else "./", "${PWD}/", "$PWD/"])
+            options = {"type": "none", "o": generator.choice(["bind", "rbind", "bind,rw"]), "device": start + folder}
+            volume = {"driver_opts": options} | generator.choice([{}, {"driver": "local"}, {"name": "own"}])
+            project = {"services": {"web": {"image": "a", "volumes": [f"own:/a{mode}"]}}, "volumes": {"own": volume}}
+            self.write({"compose.yaml": {"include": ["sub/compose.yaml"]}, f"{base}compose.yaml": project})
+            self.assertEqual(self.check()["stack"], expected["stack"], project)
+
+    def test_a_bound_volume_keeps_its_subpath_and_its_read_only_option(self):
+        self.write({"conf/web/app.ini": "a", "conf/other": "b"})
+        part = {"type": "volume", "source": "conf", "target": "/a", "volume": {"subpath": "web"}}
+        devices = {"conf": ("bind", "./conf"), "data": ("bind,ro", "./data"), "node": ("bind", "/opt/data/x")}
+        volumes = {key: {"driver_opts": {"o": o, "device": device}} for key, (o, device) in devices.items()}
+        web = {"image": "a", "volumes": [part, "data:/b", "node:/c"]}
+        self.write({"compose.yaml": {"services": {"web": web}, "volumes": volumes}})
+        result = self.check()
+        self.assertEqual(self.shipped(result), {"/a/app.ini": ("a", 0o644)})
+        mounts = {each["target"]: each for each in result["stack"]["services"]["web"]["volumes"]}
+        self.assertEqual((mounts["/b"]["read_only"], mounts["/c"]["source"]), (True, "node"))
+
     def test_the_advice_gives_each_folder_one_volume_of_its_own(self):
         paths = ["./uploads", "./a/uploads", "./data", "./a/data", "./d"]
         self.write({f"{path}/logo": "x" for path in paths})

@@ -10,7 +10,7 @@
 #include "compose/files.h"
 #include "compose/https_label.h"
 #include "compose/security_option.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

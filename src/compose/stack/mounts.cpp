@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "compose/labels.h"
 #include "compose/merge.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {

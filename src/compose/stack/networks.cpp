@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "compose/https_label.h"
 #include "compose/merge.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

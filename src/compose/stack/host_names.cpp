@@ -5,7 +5,7 @@
 #include <re2/re2.h>
 
 #include "base/json_fields.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

@@ -14,7 +14,7 @@
 #include "compose/merge.h"
 #include "compose/passwords.h"
 #include "compose/security_option.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {

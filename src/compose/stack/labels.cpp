@@ -12,7 +12,7 @@
 #include "compose/https_label.h"
 #include "compose/image_settings.h"
 #include "compose/labels.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

@@ -7,7 +7,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/cron.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

@@ -10,7 +10,7 @@
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "compose/https_label.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {

@@ -1,4 +1,4 @@
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 #include <array>
 #include <set>

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "compose/https_label.h"
 #include "compose/proxy_files.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

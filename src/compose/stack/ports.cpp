@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "compose/https_label.h"
 #include "compose/merge.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {

@@ -10,7 +10,7 @@
 #include "compose/cron.h"
 #include "compose/https_label.h"
 #include "compose/image_settings.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 
 namespace terrace::compose {
 

@@ -14,7 +14,7 @@
 #include "compose/files.h"
 #include "compose/merge.h"
 #include "compose/secret_references.h"
-#include "compose/stack.h"
+#include "compose/stack/stack.h"
 #include "compose/syntax.h"
 
 namespace terrace::compose {
@@ -72,6 +72,29 @@ bool is_below(const std::string& path, const std::string& folder) {
 bool has_path(const std::string& folder, const std::string& path) {
   static const RE2 kUpwards(R"(\.|\.\.(/\.\.)*)");
   return folder == path || is_below(path, folder) || (RE2::FullMatch(folder, kUpwards) && !is_below(path, ".."));
+}
+
+// Replaces each volume whose `o: bind` names a folder of the project with mounts of that folder.
+void mount_bound_folders(Project& project) {
+  std::map<std::string, Json> bound;  // the options, by key
+  for (const auto& [key, volume] : object_at(project.document, "volumes").items()) {
+    const Json& options = object_at(volume, "driver_opts");
+    if (has_bind_option(text_at(options, "o")) && text_at(options, "device").starts_with('.') &&
+        is_local_volume(volume) && !flag_at(volume, "external"))
+      bound[key] = options;
+  }
+  for (const auto& [key, options] : bound) project.document["volumes"].erase(key);
+  for (Json& service : project.document["services"]) {
+    if (!service.contains("volumes")) continue;
+    for (Json& mount : service["volumes"]) {
+      const auto found = bound.find(text_at(mount, "source"));
+      if (text_at(mount, "type") != "volume" || found == bound.end()) continue;
+      const std::string subpath = text_at(take_member(mount, "volume"), "subpath");
+      mount["type"] = "bind";
+      mount["source"] = clean_path(text_at(found->second, "device") + "/" + subpath);
+      if (std::ranges::count(split(text_at(found->second, "o"), ','), "ro") > 0) mount["read_only"] = true;
+    }
+  }
 }
 
 struct PathMount {
@@ -423,6 +446,7 @@ class PathTranslator {
 }  // namespace
 
 void translate_project_paths(Project& project, const FileReader& read, const ProjectOptions& options, Budget& budget) {
+  mount_bound_folders(project);
   if (options.local == nullptr) return;
   PathTranslator translator(project, read, options, budget);
   for_each_service(project, std::bind_front(&PathTranslator::translate, &translator));
