@@ -138,6 +138,7 @@ Checked<Values> read_values(FileSystem& files, const stacks::StackGraph& stacks,
     const config::Module& root = *stack.configuration->root;
     Checked<std::map<std::string, lang::Value>> given =
         config::collect_variables(files, root, variable_sources(stack, environment, options), result.value.sources);
+    if (given.diagnostics.has_errors()) result.value.unreadable.insert(name);
     // What is wrong with a value that every stack declares is said once.
     if (!result.diagnostics.has_errors()) result.diagnostics.append(std::move(given.diagnostics));
     for (auto& [variable, value] : given.value) {

@@ -26,6 +26,7 @@ struct Values {
   std::vector<std::string> allowed_account_ids;  // empty: every account
   std::map<std::string, lang::Value> all;        // of every variable that a stack declares, defaults included
   std::set<std::string> stated;                  // the names of those that are not left to their defaults
+  std::set<std::string> unreadable;              // the stacks for which a value can't be read, as one of the wrong type
   std::vector<SourceFilePtr> sources;            // the files with values: what diagnostics about them point into
   // Of values that no stack declares: errors for options and for names that are nearly a variable's, else warnings.
   Diagnostics unused;

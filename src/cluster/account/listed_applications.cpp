@@ -5,22 +5,10 @@
 #include <fmt/format.h>
 
 #include "aws/provider/tags.h"
-#include "aws/provider/values.h"
 #include "base/json_fields.h"
 #include "cluster/account/denied_regions.h"
 
 namespace terrace::cluster {
-
-std::vector<ListedEntry> listed_entries(const Values& values) {
-  std::vector<ListedEntry> entries;
-  const auto found = values.all.find("applications");
-  const nlohmann::json listed = found == values.all.end() ? nlohmann::json() : aws::to_json(found->second);
-  if (!listed.is_object()) return entries;
-  for (const auto& [name, entry] : listed.items())
-    entries.push_back({name, flag_at(entry, "database"), flag_at(entry, "bucket"), !text_at(entry, "github").empty(),
-                       flag_at(entry, "host_access")});
-  return entries;
-}
 
 std::vector<std::string> rds_engines(const Values& values) {
   std::vector<std::string> engines = {"postgres", "mysql"};

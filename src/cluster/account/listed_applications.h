@@ -1,4 +1,4 @@
-// The variables `applications` and `rds_engines`, as the operator's commands read them.
+// What listed applications need of the account: a database server, and GitHub's identity provider.
 #pragma once
 
 #include <optional>
@@ -7,20 +7,12 @@
 
 #include "aws/provider/backend.h"
 #include "cluster/account/doctor.h"
+#include "cluster/directory/listed_entries.h"
 #include "cluster/values.h"
 
 namespace terrace::cluster {
 
 inline constexpr const char* kApplicationsStack = "applications";
-
-struct ListedEntry {
-  std::string name;
-  bool has_database = false;
-  bool has_bucket = false;
-  bool has_github = false;
-  bool has_host_access = false;
-};
-std::vector<ListedEntry> listed_entries(const Values& values);
 
 // A directory from before that variable has both engines.
 std::vector<std::string> rds_engines(const Values& values);

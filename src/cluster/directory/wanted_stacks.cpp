@@ -2,20 +2,10 @@
 
 #include <algorithm>
 
+#include "cluster/directory/listed_entries.h"
 #include "cluster/directory/new_cluster.h"
-#include "lang/members.h"
 
 namespace terrace::cluster {
-
-namespace {
-
-std::span<const lang::Value> listed_values(const Values& values) {
-  const auto listed = values.all.find("applications");
-  if (listed == values.all.end() || !listed->second.has_content()) return {};
-  return listed->second.elements();
-}
-
-}  // namespace
 
 bool is_platform_stack(const std::string& name) {
   return std::ranges::any_of(platform_files(), [prefix = "stacks/" + name + "/"](const EmbeddedFile& file) {
@@ -39,15 +29,13 @@ bool asks_for_stack(const Values& values, const std::string& stack) {
   if (stack.starts_with("elb-") && std::ranges::count(balancers, stack.substr(4)) > 0) return true;
   if (stack == "admiral") return !balancers.empty();
   if (stack == "alarms") return !values.texts("alarm_emails").empty();
-  if (stack == "applications") return !listed_values(values).empty();
+  if (stack == "applications") return !listed_entries(values).empty();
   if (stack == "https") return values.flag("public_https");
   if (stack == "rds") {
     // By default rds_engines has both engines, which only `up all` and `up rds` mean.
-    const auto has_database = [](const lang::Value& entry) {
-      return entry.has_content() && lang::truth_of(entry, "database");
-    };
     return !values.texts("rds_engines").empty() &&
-           (values.stated.contains("rds_engines") || std::ranges::any_of(listed_values(values), has_database));
+           (values.stated.contains("rds_engines") ||
+            std::ranges::any_of(listed_entries(values), &ListedEntry::has_database));
   }
   if (stack == "route53") return !values.text("domain").empty();
   return stack == "worker" || !is_platform_stack(stack);
@@ -57,7 +45,8 @@ Result<std::vector<std::string>> wanted_stacks(Directory& directory) {
   std::vector<std::string> names;
   if (!chooses_stacks(directory.values())) return names;
   for (const std::string& stack : directory.stacks().order()) {
-    const bool is_asked_for = asks_for_stack(directory.values(), stack);
+    const bool is_asked_for =
+        asks_for_stack(directory.values(), stack) || directory.values().unreadable.contains(stack);
     if (!is_asked_for) TRY(shown_unless(directory.can_read(stack)));
     if (is_asked_for || directory.was_created(stack)) names.push_back(stack);
   }

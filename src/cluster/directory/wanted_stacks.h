@@ -20,7 +20,8 @@ bool chooses_stacks(const Values& values);
 bool asks_for_stack(const Values& values, const std::string& stack);
 
 // Returns what `up`, `plan` and `doctor` work on without a name: the stacks that the values ask for, and those that
-// exist. An empty list stands for all.
+// exist. An empty list stands for all. A value of the wrong type may ask for its stack, so that stack is among them,
+// and check_values() refuses it.
 Result<std::vector<std::string>> wanted_stacks(Directory& directory);
 
 }  // namespace terrace::cluster

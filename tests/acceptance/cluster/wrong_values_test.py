@@ -63,6 +63,22 @@ class Values(unittest.TestCase):
         for each in json.loads(self.terrace("validate", "-json", expect=None))["diagnostics"]:
             self.assertNotEqual(each["range"]["filename"], "cluster.tfvars", each)
 
+    def test_a_wrong_type_is_refused_also_if_no_stack_of_a_plain_up_has_the_variable(self) -> None:
+        self.write({"optional_stacks": "[]"})
+        needed = re.findall(r"(?m)^─+ ([\w-]+)", self.terrace("plan"))
+        self.assertIn("worker", needed)
+        files = [path for name in needed for path in self.cluster.directory.glob(f"stacks/{name}/*.tf")]
+        declared = "".join(path.read_text() for path in files)
+        others = [name for name in self.variables if f'variable "{name}"' not in declared]
+        self.assertIn("applications", others)
+        for name in others:
+            with self.subTest(name):
+                self.write({"optional_stacks": "[]", name: WRONG_TYPES[self.kind(name)]})
+                for command in ("plan",), ("doctor",), ("up", "-auto-approve"):
+                    self.assertIn(f"value of {name} ", words(self.terrace(*command, expect=1)))
+        self.write({"optional_stacks": "[]"})
+        self.assertIn("applications", self.terrace("plan", '-var=applications=["shop"]', expect=1))
+
     def test_the_rules_of_every_variable(self) -> None:
         values = {}
         for name, block in self.variables.items():
