@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
+from moto.autoscaling.models import AutoScalingBackend
 from moto.autoscaling.responses import AutoScalingResponse
 from moto.core.responses import ActionResult, EmptyResult
 from moto.core.utils import camelcase_to_underscores
@@ -85,8 +86,18 @@ def show_unused_targets() -> None:
         return status
 
 
+def register_successors() -> None:
+    """After TerminateInstances, moto registers a group's new instances only with classic load balancers."""
+
+    @around(AutoScalingBackend, "update_attached_elbs")
+    def also_with_target_groups(update: Original, backend: Any, group_name: str) -> None:
+        update(backend, group_name)
+        backend.update_attached_target_groups(group_name)
+
+
 def install() -> None:
     add_client_ids()
     correct_databases()
     keep_settings()
     show_unused_targets()
+    register_successors()

@@ -129,6 +129,7 @@ int apply_all(Context& context, ClusterAccess& access, const RunFlags& flags, co
   bool has_begun = false;
   const auto act = [&]() -> Status<> {
     if (flags.on_approval) TRY(flags.on_approval());
+    context.has_changed = context.has_changed || first.publishes_secrets();
     TRY(first.after_approval(run.gate().lock()));
     has_begun = true;
     return run.apply(signals, run.gate());
@@ -174,11 +175,11 @@ int up_command(Context& context, const Arguments& arguments) {
   Flags flags(
       "up [options] [STACK...|existing|all]",
       "Creates or updates stacks and the stacks they depend on. Lists all changes and asks once before making them. "
-      "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered and "
-      "the swarm has formed. After an interruption, run the same command again to continue.\n\nWithout a name, it "
-      "takes the stacks that the values need, and those that exist. It also checks the account for new stacks, and "
-      "creates the SSH key and the certificates of a new cluster. If cluster.tfvars lacks optional_stacks, it does "
-      "neither, and takes all stacks.");
+      "Independent stacks are processed in parallel. Then waits until etcd has a quorum, the nodes have registered, "
+      "the swarm has formed and the load balancer has a healthy worker. After an interruption, run the same command "
+      "again to continue.\n\nWithout a name, it takes the stacks that the values need, and those that exist. It also "
+      "checks the account for new stacks, and creates the SSH key and the certificates of a new cluster. If "
+      "cluster.tfvars lacks optional_stacks, it does neither, and takes all stacks.");
   run.add_to(flags, false, true);
   flags.boolean("create-key", &run.creates_key, "Create the SSH key of a new cluster, also without optional_stacks.");
   flags.boolean("skip-checks", &run.skips_checks, "Don't check the account first.");

@@ -16,6 +16,13 @@ constexpr Duration kReadTimeout = std::chrono::seconds(30);  // for a poll or a 
 constexpr Duration kSignalPoll = std::chrono::milliseconds(100);
 constexpr std::size_t kConsoles = 3;
 
+// Returns what keeps visitors from every application. Of this area, only the load balancer can be unreadable here.
+std::vector<Problem> balancer_problems(const Verdict& verdict) {
+  std::vector<Problem> problems = verdict.about({HealthArea::kApplications}).problems;
+  std::erase_if(problems, [](const Problem& each) { return each.code != "https_down" && each.code != "unreadable"; });
+  return problems;
+}
+
 }  // namespace
 
 bool has_nodes(const Directory& directory, const std::vector<std::string>& stacks) {
@@ -57,7 +64,10 @@ void FormationWait::poll(Duration limit) {
   std::erase_if(facts.groups, [&](const Group& group) {
     return group.role != "etcd" && std::ranges::count(stacks_, group.role) == 0;
   });
-  verdict = judge_health(facts).about({HealthArea::kEtcd, HealthArea::kNodes, HealthArea::kSwarm});
+  const Verdict whole = judge_health(facts);
+  verdict = whole.about({HealthArea::kEtcd, HealthArea::kNodes, HealthArea::kSwarm});
+  const Group* workers = facts.group("worker");
+  if (workers != nullptr && workers->desired > 0) verdict.add(balancer_problems(whole));
 }
 
 Status<> FormationWait::wait(Duration timeout, const std::function<void()>& on_poll) {

@@ -1,4 +1,5 @@
-// Waits until a cluster has formed: etcd has a quorum, the nodes have registered and the swarm has a leader.
+// Waits until a cluster has formed: etcd has a quorum, the nodes have registered, the swarm has a leader, and the load
+// balancer has a healthy worker.
 #pragma once
 
 #include <functional>

@@ -215,14 +215,15 @@ Task<HealthFacts> read_health_facts(aws::Backend& backend, const Values& values,
   reader.facts.wants_containers = !only_etcd && !values.text("container_network").empty();
   std::string role = only_etcd ? "etcd" : "";
   co_await reader.read_nodes(std::move(role));
-  if (depth != HealthDepth::kFormation && !reader.facts.groups.empty()) {
+  if ((only_etcd || depth == HealthDepth::kAll) && !reader.facts.groups.empty()) {
     if (!only_etcd) co_await reader.read_images();
     co_await reader.read_snapshots();
     co_await reader.read_ca();
     if (!only_etcd) co_await reader.read_repairs();
     if (!only_etcd) co_await reader.read_alarms(values.texts("alarm_emails"));
-    if (!only_etcd) co_await reader.read_https(values.flag("public_https"));
   }
+  if ((depth == HealthDepth::kFormation || depth == HealthDepth::kAll) && !reader.facts.groups.empty())
+    co_await reader.read_https(values.flag("public_https"));
   if (!reader.facts.groups.empty()) co_await reader.read_conditions();
   if (!reader.facts.groups.empty()) co_await reader.read_recovery();
   if (depth == HealthDepth::kAll && reader.facts.wants_containers && reader.facts.has(Part::kGroups))

@@ -81,7 +81,8 @@ inline bool is_refused(const HealthFacts& facts, const StackStatus& stack) {
 }
 
 enum class HealthDepth : uint8_t {
-  kFormation,  // groups and reports: enough to tell whether the cluster has formed, cheap enough to poll
+  kNodes,      // groups and reports
+  kFormation,  // and the load balancer: enough to tell whether the cluster works, cheap enough to poll
   kEtcd,       // etcd's group, reports, snapshots and CA; neither images nor the swarm
   kAll,
 };

@@ -80,7 +80,7 @@ Result<RepairView> read_repairs(Directory& directory) {
   TRY(directory.connect());
   RepairView view;
   view.facts = TRY(directory.until_signal(
-      read_health_facts(directory.aws(), directory.values(), directory.bucket("cloudinit"), HealthDepth::kFormation)));
+      read_health_facts(directory.aws(), directory.values(), directory.bucket("cloudinit"), HealthDepth::kNodes)));
   for (const Unreadable& each : view.facts.unreadable) {
     if (each.part == Unreadable::Part::kGroups) return refuse("Cannot read the cluster's node groups", each.why);
   }

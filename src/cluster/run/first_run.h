@@ -32,6 +32,8 @@ class FirstRun {
 
   // Changes nothing in AWS. It writes the SSH key of a new cluster to keys/, because the plan reads it.
   Status<> before_plan();
+  // Returns whether after_approval() changes something in AWS.
+  bool publishes_secrets() const { return has_secrets_to_publish_; }
   // `lock` is the cluster's, or null if the run has not taken it.
   Status<> after_approval(ClusterLock* lock);
   // Deletes a new SSH key again, if nothing was approved.

@@ -225,6 +225,22 @@ class Up(Case):
         (self.directory / "stacks/vpc/own.tf").write_text(own)
         self.assertIn("+ aws_iam_user.own", self.terrace("up", "-auto-approve", "vpc"))
 
+    def test_ctrl_c_after_the_ca_is_published_does_not_deny_the_change(self) -> None:
+        self.new()
+        proxy = self.enterContext(contextlib.closing(world.Proxy(self.moto.endpoint)))
+        self.environment["AWS_ENDPOINT_URL"] = proxy.endpoint
+
+        def interrupt(_: int, request: world.Request) -> None:
+            if request.operation == "PutParameter":
+                first.send_signal(signal.SIGINT)
+
+        proxy.before = interrupt
+        with self.terrace.start("up", "-auto-approve") as first:
+            said = first.communicate(timeout=120)[0]
+        self.assertEqual(first.returncode, 1, said)
+        self.assertIn("Published the etcd CA", said)
+        self.assertNotIn("Nothing was changed", said)
+
     def test_a_declined_run_changes_nothing_in_a_cluster_that_has_begun(self) -> None:
         self.new("-app=shop")
         self.terrace("up", "-auto-approve", "s3")
