@@ -1,5 +1,6 @@
 """Public HTTPS on real Docker Engines and HAProxy. ./terrace-dev lab-test runs these cases."""
 
+import concurrent.futures
 import itertools
 import json
 import os
@@ -239,6 +240,30 @@ class PublicFaults(HttpsCase):
         self.get(f"https://{HOST}/")
         until("it is replaced", lambda: self.swarm.logs().count("starting the proxy") == 2, 120, self.swarm.logs)
         self.until_version(1)
+
+    def test_no_old_version_answers_after_a_deploy_while_docker_hangs(self) -> None:
+        self.begin_with_shop(2)
+        self.deploy(1)
+        self.until_proxies_serve()
+        compose = public_shop.compose(2, 2)
+        other = self.swarm.docker("worker-2", "info", "--format={{.Swarm.NodeID}}").strip()
+        compose["services"]["web"]["deploy"]["placement"] = {"constraints": [f"node.id=={other}"]}
+        self.assertTrue(self.swarm.docker("worker-1", "ps", "-qf", "name=shop_web"))
+
+        def answers() -> set[str]:
+            return {self.get(f"https://{HOST}/cgi-bin/slow") for _ in range(12)}
+
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        os.kill(dockerd := self.swarm.process("worker-1"), signal.SIGSTOP)
+        try:
+            deploy = pool.submit(self.terrace, "apps", "deploy", self.write_app("shop", compose))
+            until("the worker is down", lambda: "Down" in self.swarm.docker("etcd-1", "node", "ls"), 180)
+            self.assertEqual(answers(), {"version 2 200"})
+            self.assertFalse(deploy.done(), "Docker will list the old task again")
+        finally:
+            os.kill(dockerd, signal.SIGCONT)
+        self.assertIn("has not stopped an old task", deploy.result())
+        self.assertEqual(answers(), {"version 2 200"})
 
     def test_hosts_faults_and_the_end(self) -> None:
         self.begin_with_shop(1)

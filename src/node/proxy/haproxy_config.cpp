@@ -55,7 +55,7 @@ frontend health
   bind :{health_port}
   option httpclose
   http-request return status 200 content-type text/plain lf-string "{servers}\n" if {{ path {servers_path} }}
-  http-request return status {status} content-type text/plain string {id}
+{docker_check}  http-request return status {status} content-type text/plain string {id}
 
 frontend admin
   bind unix@{admin_socket} mode 600
@@ -84,6 +84,21 @@ backend successor
 
 backend unknown
   http-request return status 404 content-type text/plain string "No application has this host.\n"
+)";
+
+// While dockerd hangs, the proxy learns of no deploy, and its node stops no old task. So the health check fails, at
+// most 35 seconds into the silence. After it, the node gets 15 seconds to hear from the swarm. The check is a DNS query
+// without a question, which Docker itself refuses.
+constexpr const char* kProxyDockerRule =
+    "  http-request return status 503 content-type text/plain string {} unless {{ srv_is_up(docker/dns) }}\n";
+constexpr const char* kProxyDockerBackend = R"(
+backend docker
+  mode tcp
+  option tcp-check
+  tcp-check send-binary 000c747200000000000000000000
+  tcp-check expect binary 7472
+  timeout check 12s
+  server dns 127.0.0.11:53 check inter 5s fall 2 rise 4
 )";
 
 // A new process has no servers until its first names are resolved, so a request waits for that once.
@@ -244,10 +259,14 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
       paths += fmt::format(kProxyPath, fmt::arg("backend", backend_name(name)), fmt::arg("host", proxy_host(host)),
                            fmt::arg("path", name.substr(host.size())));
   }
+  // Docker's DNS is there once the container has joined a network.
+  const bool checks_docker = config.is_ready && !proxy_networks(config.routes).empty();
+  if (checks_docker) backends += kProxyDockerBackend;
   return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
                      fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
                      fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths),
                      fmt::arg("exact", exact), fmt::arg("admin_socket", kProxyAdminSocket),
+                     fmt::arg("docker_check", checks_docker ? fmt::format(kProxyDockerRule, id) : ""),
                      fmt::arg("predecessor", hold_socket(1 - config.turn))) +
          backends;
 }

@@ -9,6 +9,7 @@
 #include "base/age.h"
 #include "base/json_fields.h"
 #include "base/text.h"
+#include "docker/labels.h"
 
 namespace terrace::node {
 
@@ -42,7 +43,9 @@ void EventLog::add(const std::string& lines, Duration now) {
   for (const nlohmann::json& event : events) {
     const std::string action = text_at(event, "Action");
     if (action != "kill" && action != "die") continue;
-    Container& container = containers_[text_at(object_at(event, "Actor"), "ID")];
+    const nlohmann::json& actor = object_at(event, "Actor");
+    Container& container = containers_[text_at(actor, "ID")];
+    container.task = text_at(object_at(actor, "Attributes"), kTaskIdLabel);
     container.seen = now;
     if (action == "kill") container.is_signalled = true;
     if (action == "die" && !container.complete_since) container.complete_since = complete_since_;
@@ -55,6 +58,14 @@ Ender EventLog::ender_of(const std::string& container, Duration started, Duratio
   if (found->second.is_signalled) return Ender::kDocker;
   const std::optional<Duration>& since = found->second.complete_since;
   return since && *since <= std::max(started, finished - kLongestStop) ? Ender::kItself : Ender::kUnsure;
+}
+
+std::set<std::string> EventLog::signalled_tasks() const {
+  std::set<std::string> tasks;
+  for (const auto& [id, each] : containers_) {
+    if (!each.task.empty() && each.is_signalled && !each.complete_since) tasks.insert(each.task);
+  }
+  return tasks;
 }
 
 }  // namespace terrace::node

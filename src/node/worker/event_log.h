@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/clock.h"
@@ -20,9 +21,12 @@ class EventLog {
   void add(const std::string& lines, Duration now);
 
   Ender ender_of(const std::string& container, Duration started, Duration finished) const;
+  // Returns the tasks that have got a signal, and have not ended.
+  std::set<std::string> signalled_tasks() const;
 
  private:
   struct Container {
+    std::string task = {};
     bool is_signalled = false;
     std::optional<Duration> complete_since = {};  // of the log, when the container died
     Duration seen{0};

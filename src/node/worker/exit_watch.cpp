@@ -72,6 +72,7 @@ Task<Status<>> ExitWatch::update(WorkerReport& report) {
   }
   exits_ = std::move(exits);
   const Status<> found = co_await find_enders();
+  report.signalled = events_.signalled_tasks();
   report.exits.clear();
   std::map<std::string, Ender>& enders = report.enders.emplace();
   for (const std::string& task : latest_tasks()) {

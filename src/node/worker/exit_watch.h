@@ -19,7 +19,7 @@ class ExitWatch {
   ExitWatch(DockerEngine& docker, const Clock& clock, FileSystem& files, std::string root)
       : docker_(docker), clock_(clock), files_(files), root_(std::move(root)) {}
 
-  // Updates the report's `exits` and `enders`.
+  // Updates the report's `exits`, `enders` and `signalled`.
   Task<Status<>> update(WorkerReport& report);
 
  private:

@@ -105,7 +105,7 @@ Task<Status<>> PortCheck::update_starts(WorkerReport& report, Duration now) {
   }
   running_.observe(tasks, now);
   // An exited task keeps its ports, which show that it was a server. The next poll finds one that has just exited.
-  const std::set<std::string> before = std::exchange(last_running_, tasks);
+  const std::set<std::string> before = std::exchange(report.running, tasks);
   std::erase_if(report.open_ports, [&](const auto& each) {
     return !tasks.contains(each.first) && !before.contains(each.first) && !report.exits.contains(each.first);
   });

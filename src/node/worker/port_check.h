@@ -26,7 +26,7 @@ class PortCheck {
   Task<Result<Causes>> find_closed(Routes routes, Duration now);
   // As of the last find_closed().
   const std::set<std::string>& tasks_on_one_address() const { return one_address_; }
-  // Updates the report's `open_ports` and `ready`.
+  // Updates the report's `running`, `open_ports` and `ready`.
   Task<Status<>> update_starts(WorkerReport& report, Duration now);
 
  private:
@@ -44,7 +44,6 @@ class PortCheck {
   Duration forget_at_{0};                      // when those are checked again
   std::set<std::string> one_address_;
   FirstSeen running_;  // tasks
-  std::set<std::string> last_running_;
 };
 
 }  // namespace terrace::node

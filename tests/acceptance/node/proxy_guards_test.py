@@ -12,13 +12,13 @@ import posixpath
 import random
 import re
 import shutil
-import subprocess
 import tempfile
 import unittest
 import urllib.parse
 from collections.abc import Iterator
 
 import nodes
+import proxy_text
 import web_servers
 from web_servers import Response
 
@@ -65,11 +65,9 @@ class Guards(unittest.TestCase):
     def setUpClass(cls) -> None:
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="proxy-")))
         port = cls.enterClassContext(web_servers.echo_server())
-        program = pathlib.Path(os.environ["TERRACE"]).with_name("proxy-config")
-        text = subprocess.check_output([program], input=json.dumps(ROUTES), text=True)
         # Only the addresses are the test's.
-        text = re.sub(r"bind :(\d+)", rf"bind unix@{folder}/\1", text).replace("maxconn 8000", "maxconn 100")
-        text = text.replace("/dev/shm", str(folder)).replace("bind 127.0.0.1:", f"bind unix@{folder}/")
+        text = proxy_text.in_folder(proxy_text.of_routes(ROUTES), folder)
+        text = text.replace("bind 127.0.0.1:", f"bind unix@{folder}/")
         text = re.sub(r"server-template .*", f"server echo 127.0.0.1:{port}", text)
         (folder / "haproxy.cfg").write_text(text)
         cls.socket = folder / "9980"

@@ -4,8 +4,6 @@ import base64
 import concurrent.futures
 import csv
 import hmac
-import json
-import os
 import pathlib
 import re
 import shutil
@@ -14,6 +12,7 @@ import tempfile
 import unittest
 
 import nodes
+import proxy_text
 import web_servers
 from polling import until
 
@@ -38,12 +37,11 @@ class Holds(unittest.TestCase):
         self.enterContext(web_servers.running(command, folder / "9980", folder))
 
     def configure(self, *predecessor: str) -> None:
-        program = pathlib.Path(os.environ["TERRACE"]).with_name("proxy-config")
-        self.text = subprocess.check_output([program, *predecessor], input=json.dumps(ROUTES), text=True)
+        self.text = proxy_text.of_routes(ROUTES, *predecessor)
         # Only the addresses and the numbers are the test's.
-        text = re.sub(r"bind :(\d+)", r"bind unix@/dev/shm/\1", self.text).replace("/dev/shm", str(self.folder))
+        text = proxy_text.in_folder(self.text, self.folder)
         text = re.sub(r"(?<=127.0.0.1:)998[23]", lambda port: str(self.hold_ports[port[0]]), text)
-        text = text.replace("maxconn 8000", "maxconn 100").replace("be_conn gt 1000", f"be_conn gt {LIMIT}")
+        text = text.replace("be_conn gt 1000", f"be_conn gt {LIMIT}")
         text = re.sub(r"server-template .*", f"server task 127.0.0.1:{self.port} disabled", text)
         (self.folder / "haproxy.cfg").write_text(text)
 

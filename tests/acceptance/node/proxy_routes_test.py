@@ -3,13 +3,10 @@
 import gzip
 import http.client
 import http.server
-import json
-import os
 import pathlib
 import queue
 import re
 import socket
-import subprocess
 import tempfile
 import unittest
 import urllib.parse
@@ -18,6 +15,7 @@ from typing import Any
 
 import missing
 import nodes
+import proxy_text
 import web_servers
 
 PAGE = b"<p>A line of text.</p>\n" * 10000
@@ -95,11 +93,9 @@ class ProxyCase(unittest.TestCase):
     def setUpClass(cls) -> None:
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="proxy-")))
         port = cls.enterClassContext(web_servers.serving(Program))
-        program = pathlib.Path(os.environ["TERRACE"]).with_name("proxy-config")
-        text = subprocess.check_output([program], input=json.dumps(ROUTES), text=True)
         # Only the addresses are the test's. A header tells the program which service it is.
-        text = re.sub(r"bind :(\d+)", rf"bind unix@{folder}/\1", text).replace("maxconn 8000", "maxconn 100")
-        text = text.replace("/dev/shm", str(folder)).replace("bind 127.0.0.1:", f"bind unix@{folder}/")
+        text = proxy_text.in_folder(proxy_text.of_routes(ROUTES), folder)
+        text = text.replace("bind 127.0.0.1:", f"bind unix@{folder}/")
         text = re.sub(r"server-template stopped\..*", "", text)
         server = rf"server task 127.0.0.1:{port}\n  http-request set-header Service \1"
         (folder / "haproxy.cfg").write_text(re.sub(r"server-template (\w+).*", server, text))

@@ -7,10 +7,12 @@
 #include <gtest/gtest.h>
 
 #include "app/registry/ecr_login.h"
+#include "aws/timestamp.h"
 #include "base/age.h"
 #include "base/encoding.h"
 #include "base/json_fields.h"
 #include "node/apps/leader_terms.h"
+#include "node/apps/tasks/balance.h"
 #include "node/apps/tasks/tickets.h"
 #include "node/etcd/aws_groups.h"
 #include "node/runtime/journal.h"
@@ -531,6 +533,31 @@ TEST_F(AppsController, RebalancerWaitsForNewNodesAndRolloutsAndTriesEverMoreRare
   }
   fake_.docker["/services"][0]["Spec"]["Labels"][kDeployLabel] = "next";
   EXPECT_EQ(updates_after(seconds(2)), 6U);
+}
+
+TEST_F(AppsController, RebalancerMovesFourServicesAtATime) {
+  HistoryKeeper history(store_, desired_, observed_, clock_);
+  Rebalancer rebalancer(docker_, observed_, history, clock_, log_);
+  run_on_one_of_two_nodes();
+  Json &services = fake_.docker["/services"], &tasks = fake_.docker["/tasks"];
+  for (const std::string id : {"t", "u", "v", "w"}) {
+    services.push_back(Json(services[0]));
+    services.back().merge_patch({{"ID", id}, {"Spec", {{"Name", "shop_" + id}}}});
+    for (int each = 0; each < 2; ++each)
+      tasks.push_back({{"ServiceID", id}, {"NodeID", "a"}, {"DesiredState", "running"}});
+  }
+  let_tasks_run();
+  refresh_after(minutes(5));
+  rebalancer.observe();
+  clock_.advance(minutes(1));
+  for (Json& service : services) {
+    refresh_after(seconds(2));
+    EXPECT_TRUE(loop_.run(rebalancer.reconcile()).ok());
+    service["Spec"] = begin_move(parse_service(service));  // its new task never runs
+    service["UpdatedAt"] = aws::iso8601(clock_.wall());
+  }
+  EXPECT_THAT(fake_.docker_posts,
+              ElementsAre("/services/s/update", "/services/t/update", "/services/u/update", "/services/v/update"));
 }
 
 TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {

@@ -127,8 +127,8 @@ TEST(AppsEndings, ADoneServiceLosesItsReplicasBeforeDockerWouldRunItAgain) {
 struct EventBuffer {
   void log(const char* action, const std::string& container) {
     now += std::chrono::microseconds(1);
-    events.emplace_back(now,
-                        Json{{"Action", action}, {"Actor", {{"ID", container}}}, {"timeNano", now.count()}}.dump());
+    const Json actor{{"ID", container}, {"Attributes", {{kTaskIdLabel, "task-" + container}}}};
+    events.emplace_back(now, Json{{"Action", action}, {"Actor", actor}, {"timeNano", now.count()}}.dump());
     if (events.size() > 256) events.pop_front();
   }
   void poll(EventLog& log) {
@@ -178,6 +178,16 @@ TEST(AppsEndings, OnlyEventsWithoutAGapShowThatATaskHasEndedByItself) {
     EXPECT_TRUE(has_gap || ender != Ender::kUnsure) << seed;
   }
   EXPECT_THAT(counts, testing::SizeIs(3));
+}
+
+TEST(AppsEndings, ATaskIsSignalledUntilItEnds) {
+  EventBuffer docker;
+  EventLog log;
+  for (const char* container : {"slow", "quick"}) docker.log("kill", container);
+  docker.log("start", "new");
+  docker.log("die", "quick");
+  docker.poll(log);
+  EXPECT_THAT(log.signalled_tasks(), testing::ElementsAre("task-slow"));
 }
 
 TEST(AppsEndings, AGapLongBeforeItsEndDoesNotRepeatATasksWork) {

@@ -206,6 +206,22 @@ TEST(AppsStopping, ATaskCountsUntilItsGracePeriodIsOver) {
   EXPECT_THAT(stopping_tasks(docker, minutes(1)), IsEmpty());
 }
 
+TEST(AppsStopping, ATaskThatDockerHasDeletedCountsWhileItsNodeReportsIt) {
+  DockerView seen = with_stopping_worker();
+  seen.tasks[0].id = "t";
+  seen.tasks[0].desired = TaskState::kRunning;
+  const auto refresh = [](const DockerView& before, const char* running, Duration now) {
+    DockerView docker{before.services, {}, before.nodes};
+    const WorkerReport sent{.exits = {}, .unserved = {}, .running = {running}};
+    keep_deleted_tasks(docker, before.tasks, {{"i-1", parse_worker_report(to_text(sent))}}, now);
+    return docker;
+  };
+  const DockerView first = refresh(seen, "t", minutes(60));
+  EXPECT_EQ(stopping_tasks(refresh(first, "t", minutes(80)), minutes(80))["shop"].at(0).name, "worker.1");
+  EXPECT_THAT(refresh(first, "other", minutes(61)).tasks, IsEmpty());
+  EXPECT_THAT(refresh(first, "t", minutes(81)).tasks, IsEmpty()) << "the report is old";
+}
+
 TEST(AppsStopping, OnlyARemovalWaitsForTheDefaultTimeOfAPublicTask) {
   DockerView docker = with_stopping_worker();
   docker.tasks[0].spec.stop_grace = seconds(70);

@@ -3,10 +3,12 @@
 #include <gtest/gtest.h>
 #include <re2/re2.h>
 
+#include "docker/labels.h"
 #include "node/apps/deploy/step.h"
 #include "node/apps/tasks/load.h"
 #include "node/apps/tasks/logs.h"
 #include "node/apps/tasks/proxies.h"
+#include "node/apps/tasks/unstopped_tasks.h"
 #include "node/proxy/haproxy_config.h"
 #include "node/proxy/request_log.h"
 #include "unit/node/docker_lists.h"
@@ -17,6 +19,8 @@ using Json = nlohmann::json;
 using std::chrono::seconds;
 using testing::ElementsAre;
 using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Pair;
 
 Json worker(const std::string& instance, const std::string& state = "ready") {
   return {{"ID", instance},
@@ -36,7 +40,34 @@ TEST(Proxies, OnlyThoseThatTakeRequestsCanLag) {
   EXPECT_THAT(states.lagging, ElementsAre("lagging"));
 }
 
-TEST(Proxies, ADeployWaitsForThemForAMinute) {
+TEST(Proxies, AnOldTaskGetsRequestsUntilItsNodeBeginsItsStop) {
+  using Instances = std::set<std::string>;
+  SwarmTask old{.id = "old", .node_id = "i-1", .state = TaskState::kRunning, .desired = TaskState::kShutdown};
+  old.spec.labels = {{kStackLabel, "shop"}};
+  old.addresses = {{"shop_https", "10.0.0.2"}};
+  const auto unstopped = [](const SwarmTask& task, const char* state, const char* signalled = "other",
+                            const std::optional<Instances>& registered = Instances(), Duration now = seconds(5)) {
+    const WorkerReport sent{.exits = {}, .unserved = {}, .signalled = {signalled}};
+    const DockerView docker{{}, {task}, parse_nodes(Json::array({worker("i-1", state)}))};
+    return apps_with_unstopped_tasks(docker, {{"i-1", parse_worker_report(to_text(sent))}}, registered, now);
+  };
+  EXPECT_THAT(unstopped(old, "ready"), ElementsAre(Pair("shop", "")));
+  EXPECT_THAT(unstopped(old, "ready", "old"), IsEmpty());
+  EXPECT_THAT(unstopped(old, "down"), IsEmpty());
+  EXPECT_THAT(unstopped(old, "down", "other", Instances{"i-1"}, seconds(90)),
+              ElementsAre(Pair("shop", HasSubstr("on i-1"))));
+  EXPECT_THAT(unstopped(old, "down", "other", std::nullopt), ElementsAre(Pair("shop", "")));
+  DockerView rejoined{{}, {old}, parse_nodes(Json::array({worker("i-1", "down"), worker("i-1")}))};
+  rejoined.nodes[1].id = "new";
+  EXPECT_THAT(apps_with_unstopped_tasks(rejoined, {}, Instances{"i-1"}, seconds(90)), IsEmpty());
+  SwarmTask wanted = old, ended = old, inner = old;
+  wanted.desired = TaskState::kRunning;
+  ended.state = TaskState::kShutdown;
+  inner.addresses = {{"shop_default", "10.0.1.2"}};
+  for (const SwarmTask& task : {wanted, ended, inner}) EXPECT_THAT(unstopped(task, "ready"), IsEmpty());
+}
+
+TEST(Proxies, ADeployWaitsAMinuteForThemAndTenForAnOldTask) {
   AppView view;
   view.desired.emplace().request = "r";
   view.record.emplace().request = "r";
@@ -59,6 +90,9 @@ TEST(Proxies, ADeployWaitsForThemForAMinute) {
     EXPECT_FALSE(ends(states, 159));
     EXPECT_TRUE(ends(states, 160));
   }
+  view.has_unstopped_tasks = true;
+  EXPECT_FALSE(ends({}, 599));
+  EXPECT_TRUE(ends({}, 600));
 }
 
 TEST(Maintenance, NoByteOfAPageHasAMeaningInTheConfiguration) {

@@ -65,6 +65,8 @@ void Deployer::add_to(AppsReport& report) const {
   for (AppReport& app : report.applications) {
     if (!desired_.apps().contains(app.name)) continue;
     if (!app.is_ended && errors_.contains(app.name)) app.waiting = errors_.at(app.name);
+    if (!app.is_ended && app.waiting.empty() && observed_.unstopped().contains(app.name))
+      app.waiting = observed_.unstopped().at(app.name);
     app.has_lost_listing = has_lost_listing(app.name);
     if (app.has_lost_listing)
       report.problems.push_back(
@@ -172,6 +174,7 @@ AppView Deployer::view_of(const std::string& app, const RunBook* runs, const Pro
   view.has_live_runs = accepted(app).is_removed && runs != nullptr &&
                        std::ranges::count(unfinished_runs(*runs, observed_.docker()), app, &Run::app) > 0;
   view.has_stopping_tasks = !observed_.stopping(app).empty();
+  view.has_unstopped_tasks = observed_.unstopped().contains(app);
   view.now = now();
   if (accepted(app).is_removed) note_networks_on_nodes(view);
   view.listing = listing_of(app);

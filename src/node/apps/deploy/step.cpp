@@ -305,6 +305,7 @@ AppStep watch_ports_and_alarms(const AppView& view) {
     return fail_for(view, *closed, closed->name + ": " + view.closed_ports.at(closed->name));
   if (!is_watched && !view.unread_alarm.empty())
     return elapsed < kRolloutTimeoutSeconds ? AppStep{} : step_after_failure(record, view.unread_alarm, view.now);
+  if (view.has_unstopped_tasks && elapsed < kRolloutTimeoutSeconds) return {};
   return is_watched || waits_for_proxies(view) || view.has_stopping_tasks ? AppStep{} : succeeded(record, view.now);
 }
 

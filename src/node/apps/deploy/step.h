@@ -34,6 +34,7 @@ struct AppView {
   // The services whose volumes may be half filled, each with cut_off_advice().
   std::map<std::string, std::string> cut_off = {};
   bool has_stopping_tasks = false;
+  bool has_unstopped_tasks = false;    // see unstopped_tasks.h
   bool has_networks_on_nodes = false;  // only for a removal
 };
 

@@ -13,6 +13,7 @@ namespace terrace::node {
 namespace {
 
 constexpr Duration kNodeSettleTime = std::chrono::minutes(1);
+constexpr int kMaxMoves = 4;  // their new tasks may all start on one node
 // A move can fail for a passing reason, such as a full disk. The delay doubles with each attempt.
 constexpr Duration kFirstMoveRetry = std::chrono::minutes(1);
 constexpr Duration kLastMoveRetry = std::chrono::minutes(30);
@@ -47,14 +48,14 @@ void Rebalancer::observe() {
 Task<Status<>> Rebalancer::reconcile() {
   const DockerView& docker = observed_.docker();
   for (const Service& service : docker.services) {
-    if (!is_moving(service)) continue;
     std::optional<nlohmann::json> spec = end_move(service, docker.tasks, clock_.wall());
-    if (!spec) co_return Status<>();
-    co_return co_await update_service(docker_, service, std::move(*spec));
+    if (spec) co_return co_await update_service(docker_, service, std::move(*spec));
   }
+  if (std::ranges::count_if(docker.services, is_moving) >= kMaxMoves) co_return Status<>();
   const std::vector<Imbalance> found = imbalances(docker);
   for (const Imbalance& imbalance : found) {
     const Service& service = *imbalance.service;
+    if (is_moving(service)) continue;
     const std::string app = service.app;
     const AppRecord* record = observed_.record(app);
     const std::vector<ServiceView> views = observed_.services(app);

@@ -22,7 +22,7 @@ class Rebalancer {
   // Records since when each node has been schedulable, and each service on one node. Call it after each refresh of the
   // observed state.
   void observe();
-  // Ends a move, or begins one for an application that has no rollout. Only one task moves at a time.
+  // Ends a move, or begins one for an application that has no rollout. A few services move at a time.
   Task<Status<>> reconcile();
   void add_to(AppsReport& report) const;
 

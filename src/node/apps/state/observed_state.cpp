@@ -5,6 +5,8 @@
 #include "docker/labels.h"
 #include "node/apps/tasks/stopping.h"
 #include "node/apps/tasks/task_causes.h"
+#include "node/apps/tasks/unstopped_tasks.h"
+#include "node/swarm/machines.h"
 
 namespace terrace::node {
 
@@ -36,11 +38,13 @@ Task<Status<>> ObservedState::refresh() {
   if (!docker.ok()) co_return Failure{docker.error()};
   const Status<> read = co_await records_.refresh();
   if (!read.ok() && !needs_operator(read.error())) co_return read;
+  keep_deleted_tasks(*docker, docker_.tasks, reports_, clock_.wall());
   docker_ = std::move(*docker);
   explain_tasks(docker_, reports_, clock_.wall());
   services_ = applications_in(docker_, clock_.wall());
   closed_ports_ = closed_ports_in(docker_, reports_);
   stopping_ = stopping_tasks(docker_, clock_.wall());
+  unstopped_ = apps_with_unstopped_tasks(docker_, reports_, registered_, clock_.wall());
   co_return read;
 }
 
@@ -48,6 +52,13 @@ Task<Status<>> ObservedState::read_reports(EtcdClient& etcd, std::string endpoin
   const std::string prefix = kWorkerReports;
   const Result<std::vector<KeyValue>> stored = co_await etcd.list(endpoint, prefix);
   if (!stored.ok()) co_return Failure{stored.error()};
+  registered_.reset();
+  if (!std::ranges::all_of(docker_.nodes, &SwarmNode::is_up)) {
+    const Result<std::vector<Machine>> machines = co_await registered_machines(etcd, endpoint);
+    if (!machines.ok()) co_return Failure{machines.error()};
+    registered_.emplace();
+    for (const Machine& each : *machines) registered_->insert(each.id);
+  }
   std::set<std::string> members;
   for (const auto& [node, instance] : instances_by_node(docker_.nodes)) members.insert(instance);
   reports_.clear();

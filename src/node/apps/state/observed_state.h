@@ -3,6 +3,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,7 +29,8 @@ class ObservedState {
 
   // Polls Docker, and then reads the records. After an error the previous state of either stays.
   Task<Status<>> refresh();
-  // Reads the workers' reports for the next refresh, and deletes those of nodes that have left the swarm.
+  // Reads the workers' reports for the next refresh, and the registry if a node is down. Deletes the reports of nodes
+  // that have left the swarm.
   Task<Status<>> read_reports(EtcdClient& etcd, std::string endpoint);
 
   const DockerView& docker() const { return docker_; }
@@ -37,6 +40,8 @@ class ObservedState {
   // Returns why no proxy can connect to a service of the application, by service.
   std::map<std::string, std::string> closed_ports(const std::string& app) const;
   std::vector<StoppingTask> stopping(const std::string& app) const;
+  // Returns apps_with_unstopped_tasks().
+  const std::map<std::string, std::string>& unstopped() const { return unstopped_; }
   bool has_records_in_bucket() const { return records_.is_in_bucket(); }
   // Returns the services that the leader may update in place. An update would disturb a rollout, and run a completed
   // task again. They are valid until the next refresh.
@@ -55,10 +60,12 @@ class ObservedState {
   const Clock& clock_;
   DockerView docker_;
   WorkerReports reports_;
-  FirstSeen strangers_;  // the keys of the reports whose nodes are not in the swarm
+  std::optional<std::set<std::string>> registered_;  // instances
+  FirstSeen strangers_;                              // the keys of the reports whose nodes are not in the swarm
   std::map<std::string, std::vector<ServiceView>> services_;
   ClosedPorts closed_ports_;
   std::map<std::string, std::vector<StoppingTask>> stopping_;  // by application
+  std::map<std::string, std::string> unstopped_;
 };
 
 }  // namespace terrace::node

@@ -33,6 +33,25 @@ bool is_stopping(const SwarmTask& task, const Service* service, const SwarmNode&
 
 }  // namespace
 
+void keep_deleted_tasks(DockerView& docker, const std::vector<SwarmTask>& before, const WorkerReports& reports,
+                        Duration now) {
+  std::set<std::string> unlisted;
+  for (const SwarmNode& node : docker.nodes) {
+    const auto report = reports.find(node.instance);
+    if (node.is_up() && report != reports.end())
+      unlisted.insert(report->second.running.begin(), report->second.running.end());
+  }
+  for (const SwarmTask& task : docker.tasks) unlisted.erase(task.id);
+  for (const SwarmTask& task : before) {
+    if (task.state != TaskState::kRunning || !unlisted.contains(task.id)) continue;
+    const Duration since = task.should_run() ? now : task.updated;
+    if (now - since >= task.spec.stop_grace + kStopReportTime) continue;
+    SwarmTask& kept = docker.tasks.emplace_back(task);
+    kept.desired = TaskState::kRemove;
+    kept.updated = since;
+  }
+}
+
 std::map<std::string, std::vector<StoppingTask>> stopping_tasks(const DockerView& docker, Duration now) {
   std::map<std::string, const Service*> services;
   std::map<std::string, const SwarmNode*> nodes;

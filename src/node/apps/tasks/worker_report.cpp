@@ -93,6 +93,8 @@ void parse_starts_and_ends(const Json& document, WorkerReport& report) {
   }
   report.has_probe = flag_at(document, "probe");
   report.ready = parse_names(document, "ready");
+  report.signalled = parse_names(document, "signalled");
+  report.running = parse_names(document, "running");
   report.one_address = parse_names(document, "one_address");
 }
 
@@ -129,6 +131,8 @@ std::string to_text(const WorkerReport& report) {
     document["enders"][task] = kEnderWords.at(static_cast<size_t>(ender));
   if (!report.open_ports.empty()) document["open_ports"] = report.open_ports;
   if (!report.ready.empty()) document["ready"] = report.ready;
+  if (!report.signalled.empty()) document["signalled"] = report.signalled;
+  if (!report.running.empty()) document["running"] = report.running;
   if (!report.one_address.empty()) document["one_address"] = report.one_address;
   if (!report.first_checks.empty()) document["first_checks"] = report.first_checks;
   if (report.has_probe) document["probe"] = true;

@@ -59,6 +59,8 @@ struct WorkerReport {
   OverlayFaults overlay = {};
   std::set<std::string> network_owners = {};  // the applications of which its Docker has a network
   std::optional<ProxyTraffic> traffic = {};   // nullopt while it can't count
+  std::set<std::string> signalled = {};       // the tasks that its Docker has begun to stop, by their ids
+  std::set<std::string> running = {};         // the tasks with a running container, except those of runs
   bool operator==(const WorkerReport&) const = default;
 };
 using WorkerReports = std::map<std::string, WorkerReport>;  // by instance
