@@ -1,6 +1,7 @@
 #include "aws/objects.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/encoding.h"
 #include "base/json_fields.h"
@@ -104,7 +105,7 @@ Json if_absent() {
 Task<Result<std::optional<std::string>, ApiError>> write_object(S3Caller s3, std::string bucket, std::string key,
                                                                 std::string body, Json more) {
   Json params = request(std::move(bucket), std::move(key), std::move(more));
-  params["Body"] = bytes_value(body);
+  params["Body"] = bytes_value(std::exchange(body, {}));  // or a large body would stay in memory twice
   ApiResult answer = co_await call_s3(s3, "PutObject", std::move(params));
   std::optional<std::string> etag;
   if (answer) {

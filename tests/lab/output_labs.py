@@ -4,7 +4,6 @@ import gzip
 import hashlib
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import tempfile
@@ -14,6 +13,8 @@ import lab
 import releases
 import swarm
 from data_labs import PLAIN
+from polling import until
+from progress import without_progress
 from swarm_apps import AppsCase
 
 BOX = PLAIN | {"image": "box:1", "command": ["sleep", "9999"]}
@@ -50,10 +51,17 @@ class RunOutput(AppsCase):
         began = time.monotonic()
         command = self.start(script, service)
         got, said = command.communicate(timeout=600)
-        said = re.sub(rb"\[\w+ elapsed\].*\n", b"", said)
+        said = without_progress(said)
         self.assertEqual((command.returncode, said, len(got)), (0, errors, len(output)), script)
         self.assertTrue(got == output, script)
         lab.note(f"{len(output)} bytes of {script[:20]}", None, time.monotonic() - began)
+
+    def fill_pages(self) -> None:
+        """A page has only what the task has written so far. So this reader lets the task end first."""
+        command = self.start(f"yes {LINE.decode().strip()} | head -n 750000")
+        first = command.stdout.read(1)
+        until("the task has ended", lambda: not self.swarm.docker("worker-1", "ps", "-qf", "name=shop_run"), 300)
+        self.assertTrue(first + command.communicate(timeout=600)[0] == LINE * 750000)
 
     def test_each_byte_arrives(self) -> None:
         self.begin_shop("-size=1")
@@ -65,7 +73,8 @@ class RunOutput(AppsCase):
             bytes(16384) + b"\n" + "€".encode() * 20000,
         )
         command = self.start("seq 300000 | gzip >/out; sha256sum </out >&2; cat /out")
-        packed, digest = command.communicate(timeout=300)
+        packed, said = command.communicate(timeout=300)
+        digest = without_progress(said)
         self.assertEqual((command.returncode, digest.split()[0].decode()), (0, hashlib.sha256(packed).hexdigest()))
         self.assertTrue(gzip.decompress(packed) == numbers(300000))
         self.assertNotIn("incomplete", self.terrace("apps", "run", "shop", "web", "none", expect=127))
@@ -73,12 +82,15 @@ class RunOutput(AppsCase):
         old = str(releases.terrace(releases.LAST) / "terrace")
         self.assertEqual(self.swarm.run("exec", old, "apps", "run", "-cluster=lab", "shop", "web", "echo", "a"), "a\n")
 
+        idle = self.swarm.peak_memory()
         self.assert_delivers("seq 3000000", numbers(3000000))
+        self.fill_pages()
         before = self.swarm.peak_memory()
         self.assert_delivers(f"yes {LINE.decode().strip()} | head -n 2500000", LINE * 2500000)
         after = self.swarm.peak_memory()
-        print(f"The agents' peak memory in KiB: {before}, and after 100 MB {after}", flush=True)
+        print(f"The agents' peak memory in KiB: {idle}, after full pages {before}, after 100 MB {after}", flush=True)
         self.assertLess(max(after[node] - before[node] for node in after), 20 << 10)
+        self.assertLess(max(after[node] - idle[node] for node in after), 64 << 10)
 
         command = self.start("head -c 1100000000 /dev/zero")
         with open(os.devnull, "wb") as nowhere:

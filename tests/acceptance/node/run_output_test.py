@@ -4,7 +4,6 @@ real agent and a mock Docker Engine. tests/lab/output_labs.py has the real one."
 import json
 import os
 import random
-import re
 import subprocess
 import unittest
 
@@ -12,6 +11,7 @@ import apps_engine
 import apps_test
 from apps_engine import log_entries
 from polling import until
+from progress import without_progress
 
 
 class Output(apps_test.AppsCase):
@@ -33,7 +33,7 @@ class Output(apps_test.AppsCase):
 
     def finish(self, command):
         output, errors = command.communicate(timeout=60)
-        return command.returncode, output, re.sub(rb"\[\w+ elapsed\].*\n", b"", errors)
+        return command.returncode, output, without_progress(errors)
 
     def change_runs(self, change):
         """Calls `change` with the container and the task of each new run."""
