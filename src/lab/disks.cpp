@@ -16,7 +16,8 @@ constexpr Duration kCopyPatience = std::chrono::hours(1);
 constexpr const char* kHeldMarker = ".held";
 
 // Copies $1 to $2, between the commands $3 and $4. While a plain node has mounted a folder, its "volumes" is a link,
-// and the lock keeps that in place (folder_disk.cpp).
+// and the lock keeps that in place (folder_disk.cpp). The read-only mount keeps the files' times of access, as a
+// snapshot does.
 constexpr const char* kCopyDisk = R"(
 set -e
 exec 9< "$1"
@@ -26,7 +27,8 @@ trap "$4" EXIT
 eval "$3"
 if [ -d "$1" ]; then
   mkdir "$2.new"
-  [ ! -e "$1/volumes" ] || cp -aH "$1/volumes" "$2.new"
+  [ ! -e "$1/volumes" ] ||
+    unshare --mount sh -ec 'mount -o bind,ro "$0" "$0"; cp -aH "$0" "$1"' "$1/volumes" "$2.new"
 else
   cp --sparse=always "$1" "$2.new"
 fi

@@ -188,6 +188,18 @@ class Launches(Group):
         self.assertEqual(len(set(self.members()) - {self.first}), 1)
         self.assertEqual(self.volumes("volume-id", self.disk), [])
 
+    def test_the_successor_of_a_terminated_instance_is_registered_with_the_target_group(self) -> None:
+        balancing = world.session(self.moto.endpoint)("elbv2")
+        network = self.ec2.describe_subnets()["Subnets"][0]["VpcId"]
+        made = balancing.create_target_group(Name="workers", Protocol="HTTP", Port=80, VpcId=network)
+        arn = made["TargetGroups"][0]["TargetGroupArn"]
+        self.scaling.attach_load_balancer_target_groups(AutoScalingGroupName="worker", TargetGroupARNs=[arn])
+        self.ec2.terminate_instances(InstanceIds=[self.first])
+        (successor,) = self.members()
+        targets = balancing.describe_target_health(TargetGroupArn=arn)["TargetHealthDescriptions"]
+        self.assertNotEqual(successor, self.first)
+        self.assertIn(successor, [each["Target"]["Id"] for each in targets])
+
     def test_another_share_of_spot_replaces_the_instances_that_do_not_fit(self) -> None:
         def share(base: int, percent: int) -> list[str]:
             shares = {"OnDemandBaseCapacity": base, "OnDemandPercentageAboveBaseCapacity": percent}
