@@ -22,6 +22,7 @@ import time
 import urllib.parse
 
 from emulator.request import Request
+from progress import without_progress
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 REGION = "us-west-2"
@@ -427,4 +428,4 @@ class Terrace:
         output, _ = process.communicate(timeout=timeout)
         if expect is not None and process.returncode != expect:
             raise AssertionError(f"terrace {' '.join(arguments)}: exit code {process.returncode}, expected {expect}\n{output}")
-        return re.sub(r"(?m)^\[\w+ elapsed\] .*\n", "", output)  # the machine's load decides whether these appear
+        return without_progress(output)

@@ -236,6 +236,7 @@ class Faults(BootCase):
     def test_a_task_that_fills_the_docker_disk_is_found_and_freed(self) -> None:
         fill = "[ -e /data/filled ] || { echo kept >/data/filled; cat /dev/zero >/filler; }; sleep 9999"
         self.deploy(volumes=["/opt/data:/data"], command=["sh", "-c", fill])
+        self.addCleanup(self.deploy, volumes=["/opt/data:/data"])  # the later cases share the lab, and its disks
         self.until_operator_sees("disk_full")
         self.assertIn("terrace apps top", self.terrace("status", expect=None))
 
@@ -246,7 +247,7 @@ class Faults(BootCase):
         self.terrace("apps", "scale", "shop", "db=0")
         self.until_no_problem()
         self.terrace("apps", "scale", "shop", "db=1")
-        self.assertEqual(self.one.sh(WORKER, "cat /opt/data/filled && rm /opt/data/filled"), "kept\n")
+        self.assertEqual(self.one.sh(WORKER, "cat /opt/data/filled"), "kept\n")
 
     def test_a_crash_that_fills_the_docker_disk_keeps_its_last_lines(self) -> None:
         self.deploy()

@@ -89,7 +89,9 @@ class Repairing(lab.LabCase):
 
     def test_nodes_without_their_disks_are_replaced_one_at_a_time(self) -> None:
         self.start("-size=3", "-workers=2")
-        member = next(name for name, each in self.lab.nodes().items() if not each["health"]["etcd"]["leader"])
+        zone = self.lab.all_nodes()["worker-2"]["zone"]  # two failures there could be that zone's outage
+        members = {name: each for name, each in self.lab.nodes().items() if each["zone"] != zone}
+        member = next(name for name, each in members.items() if not each["health"]["etcd"]["leader"])
         self.lab.start_client()
         self.terrace("autorepair", "pause", self.ids["worker-2"])
         self.lab.run("disks", "-without=data", member, "worker-2")

@@ -5,6 +5,7 @@ from typing import Any
 import lab
 from data_labs import PLAIN, DataCase, with_deploy
 from polling import until
+from progress import without_progress
 
 BOX = PLAIN | {"image": "box:1", "volumes": ["data:/data"]}
 
@@ -44,7 +45,7 @@ class Runs(DataCase):
         self.deploy_shop(1, "true", report=report | {"command": ["sleep", "99"], "profiles": ["jobs"]})
         script = 'echo "$0"; exit 7'
         said = self.terrace("apps", "run", "shop", "web", "--", "sh", "-c", script, "a 'b' $c {{.Task.Slot}}", expect=7)
-        self.assertEqual(said, "a 'b' $c {{.Task.Slot}}\nThe run of web failed: exit code 7\n")
+        self.assertEqual(without_progress(said), "a 'b' $c {{.Task.Slot}}\nThe run of web failed: exit code 7\n")
         self.assertIn("executable file not found", self.terrace("apps", "run", "shop", "web", "none", expect=127))
 
         until(

@@ -247,8 +247,13 @@ class OtherStacks(Reports, unittest.TestCase):
         follow.fixes("https_missing", "terrace up https")
         self.terrace("-chdir=stacks/https", "state", "rm", "aws_route53_record.public")
         follow.fixes("https_no_records", "terrace up https")
+        wait = "up", "-auto-approve", "-wait", "-timeout=1s", "worker"
+        self.report()
+        self.assertIn("The cluster works.", self.terrace(*wait))
         proxy.rewrite = lambda _, content: content.replace(b"<State>healthy<", b"<State>initial<")
         self.assertIn(self.workers[0], follow.run("https_down", "terrace nodes worker"))
+        self.report()
+        self.assertIn("The load balancer has no healthy worker", self.terrace(*wait, expect=1))
 
         self.s3.delete_bucket(Bucket=f"{world.ACCOUNT}-harbor-backups")
         self.report()
