@@ -15,7 +15,7 @@ set(lab_slots ${processors})
 if(lab_slots LESS 2)
   set(lab_slots 2) # a lab in QEMU takes two
 endif()
-math(EXPR waiting_slots "(3 * ${processors} + 1) / 2")
+set(waiting_slots ${lab_slots})
 math(EXPR computing_slots "${processors} + 1")
 set(CTEST_RESOURCE_SPEC_FILE ${PROJECT_BINARY_DIR}/test_slots.json PARENT_SCOPE)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/test_slots.json CONTENT [[
@@ -32,10 +32,7 @@ set(test_environment TERRACE=$<TARGET_FILE:terrace> TERRACED=$<TARGET_FILE:terra
 
 # terrace_test(NAME POOL COST COMMAND...): a test that prints its processor time. The exit code 77 means "cannot run".
 function(terrace_test name pool cost)
-  if(pool STREQUAL computing)
-    set(priority nice -n 10)
-  endif()
-  add_test(NAME ${name} COMMAND ${priority} ${python} -I ${PROJECT_SOURCE_DIR}/tests/harness/measure.py ${ARGN})
+  add_test(NAME ${name} COMMAND ${python} -I ${PROJECT_SOURCE_DIR}/tests/harness/measure.py ${pool} ${ARGN})
   set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS ${pool}:1 COST ${cost} SKIP_RETURN_CODE 77
     ENVIRONMENT "${test_environment}")
 endfunction()

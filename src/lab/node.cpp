@@ -119,6 +119,18 @@ case "$(basename "$0") $*" in
 esac
 )";
 
+// The nodes share this machine's processors. With these settings, Docker and etcd wake fewer threads and collect
+// garbage less often. A node with a memory limit keeps Go's defaults, so that it needs as much memory as a real one.
+std::vector<std::string> go_settings(const NodeOptions& options) {
+  if (options.memory_mib != 0) return {};
+  return {"GOMAXPROCS=1", "GOGC=400"};
+}
+
+// Gives etcd those settings. The agent passes on only PATH.
+constexpr const char* kEtcd = R"(#!/bin/sh
+exec env PATH="{}" {} etcd "$@"
+)";
+
 // What stands in the place of a program on a node whose clock is wrong.
 constexpr const char* kWithClock = R"(#!/bin/sh
 PATH="{}"
@@ -141,6 +153,7 @@ Status<> Node::write_tools(const std::string& folder) {
   for (const char* name : {"flatcar-setgoodroot", "rootdev", "cgpt"})
     tools[name] = fmt::format(kPartitionTools, disk());
   if (has_data_disk()) tools["data-disk"] = data_disk_program(WiredMachine::folder());
+  tools["etcd"] = fmt::format(kEtcd, options_.path, joined(go_settings(options_), " "));
   if (ahead_ != Duration(0)) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(ahead_).count();
     const std::string terrace = std::filesystem::read_symlink("/proc/self/exe", error).string();
@@ -177,6 +190,7 @@ Status<> Node::prepare_boot(Contained* process) {
                           fmt::format("HUB={}", kHubAddress),
                           "CGROUP=" + control_group_of_engine(instance().id),
                           "PRELOAD=" + options_.preload};
+  for (const std::string& setting : go_settings(options_)) process->environment.push_back(setting);
   return {};
 }
 

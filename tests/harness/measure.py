@@ -1,8 +1,10 @@
-"""measure.py COMMAND...: runs a test, and prints the processor time of all processes that it starts.
+"""measure.py POOL COMMAND...: runs a test of a pool (scheduling.cmake), and prints the processor time of all processes
+that it starts.
 
 Linux's task clock also counts daemons, and the processes that end with a lab's namespaces. Where the user may not read
 it, as on Debian without root, only the processes that somebody waited for are counted."""
 
+import contextlib
 import ctypes
 import os
 import platform
@@ -13,6 +15,8 @@ import sys
 
 PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}  # the numbers of that system call
 SOFTWARE, TASK_CLOCK, INHERIT, CLOSE_ON_EXEC = 1, 1, 2, 8
+SET_TIMER_SLACK, SLACK_NANOSECONDS = 29, 2_000_000  # prctl(2)
+MEMORY_FOLDER, ROOM = "/dev/shm", 8 << 30
 
 
 def open_task_clock() -> int:
@@ -25,10 +29,36 @@ def open_task_clock() -> int:
     return int(ctypes.CDLL(None).syscall(ctypes.c_long(PERF_EVENT_OPEN[platform.machine()]), attributes, *arguments))
 
 
-def main() -> int:
+def run_computing(command: list[str]) -> int:
+    """Runs a test with a low priority, and with its temporary files in memory if there is room for programs."""
+    os.nice(10)
+    memory = os.statvfs(MEMORY_FOLDER)  # in a container, it is small and allows no programs
+    if memory.f_bavail * memory.f_frsize >= ROOM and not memory.f_flag & os.ST_NOEXEC:
+        os.environ.setdefault("TMPDIR", MEMORY_FOLDER)
     signal.signal(signal.SIGINT, lambda *_: None)  # the test gets Ctrl-C too, and cleans up
+    return subprocess.run(command, check=False).returncode
+
+
+def run_timed(command: list[str]) -> int:
+    """Linux shares the processors among sessions first (sched(7), autogroup), and each node of a lab is one. In ctest's
+    session, a test would get less than each of its nodes, which cost time while they wait for it."""
+    # Go's runtime sleeps for microseconds at a time. With some slack, Docker and etcd wake far less often.
+    ctypes.CDLL(None).prctl(SET_TIMER_SLACK, ctypes.c_ulong(SLACK_NANOSECONDS))
+    test = subprocess.Popen(command, start_new_session=True)
+
+    def pass_on(number: int, _: object) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(test.pid, number)
+
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+        signal.signal(number, pass_on)
+    return test.wait()
+
+
+def main() -> int:
+    pool, *command = sys.argv[1:]
     clock = open_task_clock()
-    code = subprocess.run(sys.argv[1:], check=False).returncode
+    code = run_computing(command) if pool == "computing" else run_timed(command)
     seconds = struct.unpack("=Q", os.read(clock, 8))[0] / 1e9 if clock >= 0 else sum(os.times()[:4])
     print(f"\nProcessor time: {seconds:.1f} s")
     return code if code >= 0 else 128 - code

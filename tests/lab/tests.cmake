@@ -17,7 +17,8 @@ set(long_classes Carrying Losing Faults Shop KeepingData FollowingTheLoad Repair
 set(short_classes DebiansVersions)
 # These are mostly idle, and in the pool "waiting" (scheduling.cmake).
 set(idle_classes Silence KeepingData BadUpdate ComposeUp Endings Messages)
-# These judge how long a node needs to boot, pull and start. Other labs would take its processors, so they run alone.
+# These judge how long a node needs to boot, pull and start. Other labs would take its processors, so only computing
+# tests run next to them.
 set(timed_cases FromTheLastRelease.test_a_worker_with_the_old_agent_dies_and_loses_no_write)
 # These emulate processors, and take two slots.
 set(qemu_classes Machines SharedVolumes VirtualAddresses SurvivingUnflushed)
@@ -43,7 +44,7 @@ function(lab_test case)
     set_tests_properties(lab/${case} PROPERTIES LABELS extended)
   endif()
   if(case IN_LIST timed_cases)
-    set_tests_properties(lab/${case} PROPERTIES RUN_SERIAL ON)
+    set_tests_properties(lab/${case} PROPERTIES RESOURCE_GROUPS "labs:${lab_slots},waiting:${waiting_slots}")
   endif()
   if(class IN_LIST qemu_classes)
     set_tests_properties(lab/${case} PROPERTIES RESOURCE_GROUPS labs:2)
