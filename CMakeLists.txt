@@ -115,7 +115,7 @@ add_dependencies(embedded_probe probe)
 
 # The agent, and the archive in which nodes get it with its libraries.
 add_executable(terraced src/terraced.cpp)
-target_link_libraries(terraced PRIVATE node agent_models embedded_probe)
+target_link_libraries(terraced PRIVATE node aws_models embedded_probe)
 set(agent_archive terraced.tar.gz)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   set(agent_archive terraced-arm64.tar.gz)

@@ -7,7 +7,7 @@ add_custom_command(OUTPUT each_type.cpp
   DEPENDS ${type_sources} tools/list-types VERBATIM)
 target_sources(aws_provider PRIVATE ${PROJECT_BINARY_DIR}/each_type.cpp)
 
-# AWS's API models, compressed. A program that uses the client links aws_models, which has all of them, or agent_models.
+# AWS's API models, compressed. A program that uses the client links aws_models.
 file(GLOB model_files CONFIGURE_DEPENDS src/aws/model/*.json)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/models)
 foreach(file ${model_files})
@@ -17,15 +17,6 @@ foreach(file ${model_files})
   list(APPEND models ${model})
 endforeach()
 terrace_embed(aws_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/models ${models})
-
-# agent_models has only the operations that the agent's sources name, because a loaded model is large.
-set(agent_services autoscaling cloudwatch ec2 ecr efs rds s3 secretsmanager ssm sts partitions)
-list(TRANSFORM agent_services REPLACE "(.+)" "${PROJECT_BINARY_DIR}/agent_models/\\1.gz" OUTPUT_VARIABLE agent_models)
-add_custom_command(OUTPUT ${agent_models}
-  COMMAND ${PROJECT_SOURCE_DIR}/tools/agent-models agent_models ${agent_services}
-  DEPENDS tools/agent-models ${model_files} $<TARGET_PROPERTY:node,SOURCES> $<TARGET_PROPERTY:app,SOURCES>
-    $<TARGET_PROPERTY:aws,SOURCES> VERBATIM)
-terrace_embed(agent_models terrace::aws::model_files ${PROJECT_BINARY_DIR}/agent_models ${agent_models})
 
 file(GLOB_RECURSE platform_files CONFIGURE_DEPENDS platform/*)
 list(FILTER platform_files EXCLUDE REGEX "/\\.terraform|\\.tfstate") # left by a run inside platform/

@@ -176,7 +176,7 @@ def trim_service(service, names):
 
 
 def lines(value):
-    """JSON with one operation, shape or partition a line."""
+    """JSON with one operation, shape or partition a line. src/aws/model.cpp finds the definitions by their lines."""
     def text(part):
         return json.dumps(part, separators=(",", ":"), ensure_ascii=False)
 

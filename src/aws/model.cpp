@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
+#include "base/ordered_reader.h"
 
 namespace terrace::aws {
 
@@ -77,14 +78,57 @@ void apply_traits(const OrderedJson& json, Reference& reference) {
   }
 }
 
+// The JSON text of each definition in a section, by its name.
+using Section = std::map<std::string_view, std::string_view>;
+
+// A line opens a section, as `"shapes":{`, holds a definition, as `"Tag":{...},`, or closes a section.
+std::map<std::string_view, Section> sections_of(std::string_view text) {
+  std::map<std::string_view, Section> sections;
+  std::string_view section;
+  while (!text.empty()) {
+    std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::size_t name_end = line.find("\":");
+    if (name_end == std::string_view::npos) continue;
+    const std::string_view name = line.substr(0, name_end).substr(line.find('"') + 1);
+    std::string_view value = line.substr(name_end + 2);
+    if (value.ends_with(',')) value.remove_suffix(1);
+    if (value == "{") {
+      section = name;
+    } else {
+      sections[section].emplace(name, value);
+    }
+  }
+  return sections;
+}
+
+OrderedJson whole_of(const Section& section) {
+  OrderedJson whole = OrderedJson::object();
+  for (const auto& [name, definition] : section) whole[std::string(name)] = read_ordered_json(definition);
+  return whole;
+}
+
 }  // namespace
 
 struct ServiceModel::Parser {
+  Parser(ServiceModel& of, std::string whole) : model(of), text(std::move(whole)), sections(sections_of(text)) {}
+
   ServiceModel& model;
-  const OrderedJson& shapes;
+  const std::string text;
+  std::map<std::string_view, Section> sections;
   std::string error;
+  std::deque<Shape> shapes;
   // A shape's own traits, by its name; a use starts from them.
   std::unordered_map<std::string, Reference> own_traits;
+  std::map<std::string, Operation, std::less<>> operations;
+  std::map<std::string, Paginator, std::less<>> paginators;
+
+  std::optional<OrderedJson> definition(std::string_view section, std::string_view name) {
+    const Section& definitions = sections[section];
+    auto found = definitions.find(name);
+    if (found == definitions.end()) return std::nullopt;
+    return read_ordered_json(found->second);
+  }
 
   void fail(std::string message) {
     if (error.empty()) error = std::move(message);
@@ -93,7 +137,7 @@ struct ServiceModel::Parser {
   void declare(const std::string& name, const OrderedJson& json) {
     std::optional<ShapeType> type = type_of(text_at(json, "type"));
     if (!type) return fail("shape " + name + " has the unknown type \"" + text_at(json, "type") + "\"");
-    Shape& shape = model.shapes_.emplace_back();
+    Shape& shape = shapes.emplace_back();
     shape.name = name;
     shape.type = *type;
     shape.document = flag_at(json, "document");
@@ -103,20 +147,24 @@ struct ServiceModel::Parser {
       shape.error_code = text_at(*details, "code");
       shape.is_exception = true;
     }
-    model.shapes_by_name_.emplace(name, &shape);
     Reference& traits = own_traits[name];
     traits.shape = &shape;
     apply_traits(json, traits);
+    fill(shape, json);  // last, because a member may lead back to this shape
+  }
+
+  Reference traits_of(const std::string& name) {
+    if (auto found = own_traits.find(name); found != own_traits.end()) return found->second;
+    if (auto json = definition("shapes", name)) {
+      declare(name, *json);
+    } else {
+      fail("there is no shape \"" + name + "\"");
+    }
+    return own_traits[name];
   }
 
   Reference use(const OrderedJson& json) {
-    std::string name = text_at(json, "shape");
-    auto found = own_traits.find(name);
-    if (found == own_traits.end()) {
-      fail("there is no shape \"" + name + "\"");
-      return {};
-    }
-    Reference reference = found->second;
+    Reference reference = traits_of(text_at(json, "shape"));
     apply_traits(json, reference);
     return reference;
   }
@@ -164,7 +212,7 @@ struct ServiceModel::Parser {
   }
 
   void operation(const std::string& name, const OrderedJson& json) {
-    Operation& operation = model.operations_[name];
+    Operation& operation = operations[name];
     operation.name = name;
     operation.method = "POST";
     operation.request_uri = "/";
@@ -198,7 +246,7 @@ struct ServiceModel::Parser {
   }
 
   void pages(const std::string& name, const OrderedJson& json) {
-    Paginator& paginator = model.paginators_[name];
+    Paginator& paginator = paginators[name];
     paginator.input_tokens = texts_at(json, "input_token");
     paginator.output_tokens = texts_at(json, "output_token");
     paginator.result_keys = texts_at(json, "result_key");
@@ -206,27 +254,14 @@ struct ServiceModel::Parser {
   }
 };
 
-Result<std::unique_ptr<ServiceModel>, std::string> ServiceModel::parse(const OrderedJson& json) {
-  auto model = std::make_unique<ServiceModel>();
-  static const OrderedJson kEmpty = OrderedJson::object();
-  auto section = [&json](const char* name) -> const OrderedJson& {
-    auto found = json.find(name);
-    return found != json.end() ? *found : kEmpty;
-  };
-  Parser parser{*model, section("shapes"), {}, {}};
-  parser.metadata(section("metadata"));
-  if (auto rules = json.find("endpointRules"); rules != json.end()) {
-    model->endpoint_rules = std::make_shared<const OrderedJson>(*rules);
+ServiceModel::ServiceModel(std::string text) : parser_(std::make_unique<Parser>(*this, std::move(text))) {
+  parser_->metadata(whole_of(parser_->sections["metadata"]));
+  if (auto rules = parser_->sections.find("endpointRules"); rules != parser_->sections.end()) {
+    endpoint_rules = std::make_shared<const OrderedJson>(whole_of(rules->second));
   }
-  for (const auto& [name, shape] : parser.shapes.items()) parser.declare(name, shape);
-  if (!parser.error.empty()) return Failure(parser.error);
-  std::size_t index = 0;
-  for (const auto& [name, shape] : parser.shapes.items()) parser.fill(model->shapes_[index++], shape);
-  for (const auto& [name, operation] : section("operations").items()) parser.operation(name, operation);
-  for (const auto& [name, pages] : section("pagination").items()) parser.pages(name, pages);
-  if (!parser.error.empty()) return Failure(parser.error);
-  return model;
 }
+
+ServiceModel::~ServiceModel() = default;
 
 const Member* Shape::member(std::string_view name) const {
   for (const Member& member : members) {
@@ -236,18 +271,31 @@ const Member* Shape::member(std::string_view name) const {
 }
 
 const Operation* ServiceModel::operation(std::string_view name) const {
-  auto found = operations_.find(name);
-  return found == operations_.end() ? nullptr : &found->second;
+  if (!parser_->operations.contains(name)) {
+    auto json = parser_->definition("operations", name);
+    if (!json) return nullptr;
+    parser_->operation(std::string(name), *json);
+  }
+  return &parser_->operations.find(name)->second;
 }
 
 const Paginator* ServiceModel::paginator(std::string_view operation) const {
-  auto found = paginators_.find(operation);
-  return found == paginators_.end() ? nullptr : &found->second;
+  if (!parser_->paginators.contains(operation)) {
+    auto json = parser_->definition("pagination", operation);
+    if (!json) return nullptr;
+    parser_->pages(std::string(operation), *json);
+  }
+  return &parser_->paginators.find(operation)->second;
 }
 
-const Shape* ServiceModel::shape(std::string_view name) const {
-  auto found = shapes_by_name_.find(std::string(name));
-  return found == shapes_by_name_.end() ? nullptr : found->second;
+std::vector<std::string_view> ServiceModel::operation_names() const {
+  std::vector<std::string_view> names;
+  for (const auto& [name, definition] : parser_->sections["operations"]) names.push_back(name);
+  return names;
+}
+
+const std::string& ServiceModel::problem() const {
+  return parser_->error;
 }
 
 const Shape* ServiceModel::error_shape(const Operation* operation, std::string_view code) const {
@@ -259,8 +307,10 @@ const Shape* ServiceModel::error_shape(const Operation* operation, std::string_v
       if (fits(*shape)) return shape;
     }
   }
-  for (const Shape& shape : shapes_) {
-    if (fits(shape)) return &shape;
+  for (const auto& [name, definition] : parser_->sections["shapes"]) {
+    if (name != code && definition.find(code) == std::string_view::npos) continue;
+    const Shape* shape = parser_->traits_of(std::string(name)).shape;
+    if (shape != nullptr && fits(*shape)) return shape;
   }
   return nullptr;
 }

@@ -93,11 +93,13 @@ struct Paginator {
   std::string more_results;
 };
 
+// A command needs few of a service's operations. So each is parsed when it is first asked for, with its shapes.
 class ServiceModel {
  public:
-  // Reads a botocore service-2.json (with "pagination" and "endpointRules" beside "operations", as the trimmed files
-  // have it). The error says what is missing or wrong.
-  static Result<std::unique_ptr<ServiceModel>, std::string> parse(const nlohmann::ordered_json& json);
+  // Takes a botocore service-2.json as tools/trim_models.py writes it: with one definition on each line, and with
+  // "pagination" and "endpointRules" beside "operations".
+  explicit ServiceModel(std::string text);
+  ~ServiceModel();
 
   Protocol protocol = Protocol::kJson;
   std::string api_version;
@@ -113,17 +115,15 @@ class ServiceModel {
 
   const Operation* operation(std::string_view name) const;
   const Paginator* paginator(std::string_view operation) const;
-  const Shape* shape(std::string_view name) const;
   // The exception that `code` names on the wire: of the operation first, then of the service; null where none does.
   const Shape* error_shape(const Operation* operation, std::string_view code) const;
-  const std::map<std::string, Operation, std::less<>>& operations() const { return operations_; }
+  std::vector<std::string_view> operation_names() const;
+  // What is missing or wrong in the definitions that are parsed so far; empty for nothing.
+  const std::string& problem() const;
 
  private:
   struct Parser;
-  std::deque<Shape> shapes_;
-  std::unordered_map<std::string, Shape*> shapes_by_name_;
-  std::map<std::string, Operation, std::less<>> operations_;
-  std::map<std::string, Paginator, std::less<>> paginators_;
+  std::unique_ptr<Parser> parser_;
 };
 
 }  // namespace terrace::aws

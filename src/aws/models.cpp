@@ -1,13 +1,9 @@
 #include "aws/models.h"
 
-#include <cassert>
 #include <span>
-
-#include <nlohmann/json.hpp>
 
 #include "base/compression.h"
 #include "base/embedded.h"
-#include "base/ordered_reader.h"
 
 namespace terrace::aws {
 
@@ -32,11 +28,7 @@ const ServiceModel* Models::service(std::string_view service) {
   if (auto found = models_.find(service); found != models_.end()) return found->second.get();
   std::string text = service == kPartitions ? std::string() : built_in_model(service);
   if (text.empty()) return nullptr;
-  auto model = ServiceModel::parse(read_ordered_json(text));
-  assert(model.ok());
-  const ServiceModel* result = model.value().get();
-  models_.emplace(service, std::move(model).value());
-  return result;
+  return models_.emplace(service, std::make_unique<ServiceModel>(std::move(text))).first->second.get();
 }
 
 std::string built_in_model(std::string_view name) {

@@ -21,7 +21,7 @@ set(last_release_tests changes node_config)
 
 add_executable(proxy-config acceptance/node/proxy_config.cpp)
 target_compile_options(proxy-config PRIVATE ${unoptimised})
-target_link_libraries(proxy-config PRIVATE node agent_models)
+target_link_libraries(proxy-config PRIVATE node aws_models)
 set_target_properties(proxy-config PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 set(timeout 2700) # next to the labs, a computing test may get a tenth of a processor

@@ -121,10 +121,15 @@ Case model_of(const Json& input) {
   Json model = {{"metadata", input.at("metadata")},
                 {"shapes", input.value("shapes", Json::object())},
                 {"operations", {{name, operation}}}};
-  auto parsed = ServiceModel::parse(model);
-  if (!parsed.ok()) throw Unfit(parsed.error());
-  Case result{std::move(parsed).value(), nullptr};
+  std::string lines;
+  for (const auto& [section, definitions] : model.items()) {
+    lines += Json(section).dump() + ":{\n";
+    for (const auto& [key, definition] : definitions.items())
+      lines += Json(key).dump() + ":" + definition.dump() + "\n";
+  }
+  Case result{std::make_unique<ServiceModel>(std::move(lines)), nullptr};
   result.operation = result.service->operation(name);
+  if (!result.service->problem().empty()) throw Unfit(result.service->problem());
   return result;
 }
 

@@ -5,7 +5,7 @@ function(terrace_simulation name folder)
   add_executable(${name} ${sources})
   terrace_unity_build(${name})
   target_include_directories(${name} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(${name} PRIVATE node agent_models $<$<BOOL:${TERRACE_MIMALLOC}>:mimalloc>)
+  target_link_libraries(${name} PRIVATE node aws_models $<$<BOOL:${TERRACE_MIMALLOC}>:mimalloc>)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 

@@ -158,7 +158,14 @@ TEST(ModelsTest, HoldEveryServiceWhole) {
     const ServiceModel* model = models.service(name);
     ASSERT_NE(model, nullptr) << name;
     EXPECT_FALSE(model->endpoint_prefix.empty()) << name;
-    operations += static_cast<int>(model->operations().size());
+    for (const std::string_view operation : model->operation_names()) {
+      EXPECT_EQ(model->operation(operation)->name, operation);
+      ++operations;
+    }
+    EXPECT_EQ(model->problem(), "") << name;
+    const auto whole = nlohmann::ordered_json::parse(built_in_model(name));
+    EXPECT_EQ(model->operation_names().size(), whole.at("operations").size()) << name;
+    EXPECT_EQ(*model->endpoint_rules, whole.at("endpointRules")) << name;
   }
   EXPECT_GE(operations, 405);
   EXPECT_EQ(models.service("partitions"), nullptr);
