@@ -174,7 +174,6 @@ struct CurlNetwork::Impl {
   std::function<void()> on_wakeup;
   std::vector<Watch*> watches;
   int in_flight = 0;
-  bool posted = false;  // since the last wait() ended
 
   Impl(Loop& used_loop, CurlOptions used_options) : loop(used_loop), options(std::move(used_options)) {}
   ~Impl() {
@@ -329,7 +328,6 @@ struct CurlNetwork::Impl {
       transfer->code = message->data.result;
       transfer->done = true;
       loop.post(transfer->waiting);
-      posted = true;
     }
   }
 
@@ -451,7 +449,6 @@ Task<bool> CurlNetwork::ready(int fd, Want want, Duration timeout) {
 
 void CurlNetwork::wait(std::optional<Duration> timeout) {
   impl_->start_up();
-  impl_->perform();
   const std::vector<Watch*>& watches = impl_->watches;
   // Otherwise nothing could ever end the wait.
   assert(timeout || impl_->in_flight > 0 || impl_->wakeup_fd >= 0 || !watches.empty());
@@ -459,16 +456,14 @@ void CurlNetwork::wait(std::optional<Duration> timeout) {
   const Duration now = impl_->loop.clock().monotonic();
   Duration limit = std::min(timeout.value_or(kLongest), kLongest);
   for (const Watch* watch : watches) limit = std::clamp(watch->end - now, Duration{0}, limit);
-  // What perform() just ended is waiting in the loop already.
-  if (impl_->posted) limit = Duration{0};
   std::vector<curl_waitfd> polled;
   for (const Watch* watch : watches) polled.push_back(curl_waitfd{watch->fd, watch->events, 0});
   const bool wakes = impl_->wakeup_fd >= 0;
   if (wakes) polled.push_back(curl_waitfd{impl_->wakeup_fd, CURL_WAIT_POLLIN, 0});
+  // It returns at once if a transfer is new.
   curl_multi_poll(impl_->multi, polled.empty() ? nullptr : polled.data(), static_cast<unsigned>(polled.size()),
                   static_cast<int>(milliseconds(limit)), nullptr);
   impl_->perform();
-  impl_->posted = false;
   impl_->wake_watchers(polled.data());
   if (wakes && (polled.back().revents & CURL_WAIT_POLLIN) != 0 && impl_->on_wakeup) impl_->on_wakeup();
 }

@@ -1,6 +1,7 @@
 #include "cluster/node_config/words.h"
 
 #include <algorithm>
+#include <map>
 
 #include <re2/re2.h>
 
@@ -44,7 +45,8 @@ std::string spelling_advice(std::string_view given, const std::vector<std::strin
 }
 
 bool matches(const std::string& text, const std::string& pattern) {
-  return RE2::FullMatch(text, RE2(pattern));
+  static std::map<std::string, RE2> compiled;
+  return RE2::FullMatch(text, compiled.try_emplace(pattern, pattern).first->second);
 }
 
 }  // namespace terrace::cluster::node_config
