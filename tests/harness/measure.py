@@ -17,6 +17,8 @@ PERF_EVENT_OPEN = {"x86_64": 298, "aarch64": 241}  # the numbers of that system 
 SOFTWARE, TASK_CLOCK, INHERIT, CLOSE_ON_EXEC = 1, 1, 2, 8
 SET_TIMER_SLACK, SLACK_NANOSECONDS = 29, 2_000_000  # prctl(2)
 MEMORY_FOLDER, ROOM = "/dev/shm", 8 << 30
+# The tests share the processors. With these, Terraform, Docker and etcd wake fewer threads and collect garbage less.
+GO_SETTINGS = {"GOMAXPROCS": "1", "GOGC": "400"}
 
 
 def open_task_clock() -> int:
@@ -57,6 +59,7 @@ def run_timed(command: list[str]) -> int:
 
 def main() -> int:
     pool, *command = sys.argv[1:]
+    os.environ |= GO_SETTINGS
     clock = open_task_clock()
     code = run_computing(command) if pool == "computing" else run_timed(command)
     seconds = struct.unpack("=Q", os.read(clock, 8))[0] / 1e9 if clock >= 0 else sum(os.times()[:4])
