@@ -7,6 +7,8 @@ from typing import Any
 from werkzeug.exceptions import InternalServerError
 from werkzeug.serving import WSGIRequestHandler
 
+Response = tuple[str, list[tuple[str, str]], bytes]  # the status, the headers and the body
+
 
 class Handler(WSGIRequestHandler):  # type: ignore[misc]
     """werkzeug closes each connection, because an application may leave a body unread. This reads the body first."""
@@ -32,23 +34,18 @@ class Handler(WSGIRequestHandler):  # type: ignore[misc]
         self.respond(*response)
 
     def respond(self, status: str, headers: list[tuple[str, str]], content: bytes) -> None:
-        code, _, reason = status.partition(" ")
-        self.send_response(int(code), reason)
-        has_body = self.command != "HEAD" and code not in ("204", "304")
-        for name, value in headers:
-            if not has_body or name.lower() != "content-length":
-                self.send_header(name, value)
-        if has_body:
-            self.send_header("Content-Length", str(len(content)))
-        self.end_headers()
-        if has_body:
-            self.wfile.write(content)
-
-    def log_request(self, code: int | str = "-", size: int | str = "-") -> None:
-        pass
+        """Writes once, so that the client wakes once."""
+        if self.command == "HEAD" or status.startswith(("204", "304")):
+            content = b""
+        else:
+            headers = [each for each in headers if each[0].lower() != "content-length"]
+            headers.append(("Content-Length", str(len(content))))
+        fields = "".join(f"{name}: {value}\r\n" for name, value in headers)
+        head = f"{self.protocol_version} {status}\r\nDate: {self.date_time_string()}\r\n{fields}\r\n"
+        self.wfile.write(head.encode("latin-1") + content)
 
 
-def response_of(application: Any, environ: dict[str, Any]) -> tuple[str, list[tuple[str, str]], bytes]:
+def response_of(application: Any, environ: dict[str, Any], *more: Any) -> Response:
     begun: list[Any] = []
-    content = b"".join(application(environ, lambda status, headers, *_: begun.extend((status, headers))))
+    content = b"".join(application(environ, lambda status, headers, *_: begun.extend((status, headers)), *more))
     return begun[0], begun[1], content

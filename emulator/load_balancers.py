@@ -166,6 +166,7 @@ class LoadBalancers:
         self.authority = Authority(nodes.parent / "ca.pem")
         self.balancers: dict[str, Balancer] = {}  # by the ARN of the target group
         self.synced = self.measured = 0.0
+        self.has_haproxy = bool(shutil.which("haproxy"))
 
         @around(FakeTargetGroup, "health_for")
         def health_for(original: Any, group: Any, target: dict[str, Any], ec2: Any) -> Any:
@@ -193,7 +194,7 @@ class LoadBalancers:
         }
         for arn in self.balancers.keys() - wanted.keys():
             self.balancers.pop(arn).stop()
-        if not wanted or not shutil.which("haproxy"):
+        if not wanted or not self.has_haproxy:
             return
         now = time.monotonic()
         is_due, is_measured = now - self.synced >= SYNC_INTERVAL, now - self.measured >= METRICS_INTERVAL

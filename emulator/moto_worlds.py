@@ -22,10 +22,11 @@ from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from werkzeug.datastructures import EnvironHeaders
 from werkzeug.serving import ThreadedWSGIServer
 
-from . import connect_endpoints, deferred_changes, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
+from . import connect_endpoints, deferred_changes, headers, launches, log_events, moto_certificates, moto_more, moto_provider, moto_records, moto_updates, public_addresses, shared_network, strict, terminations, tuning
 from .account import Account
-from .connections import Handler
+from .connections import Handler, response_of
 from .controls import Controls
+from .repeated_reads import RepeatedReads
 from .request import Request
 from .tuning import REGION
 
@@ -35,9 +36,10 @@ CALLS_KEPT = 200_000
 class World(ThreadedWSGIServer):
     """One request at a time reaches moto, so that no other thread is inside of it while the process is copied."""
 
-    def __init__(self, host, moto, controls, owner, port=0):
+    def __init__(self, host, moto, controls, reads, owner, port=0):
         super().__init__(host, port, self.answer, Handler)
         self.moto, self.controls, self.owner, self.one = moto, controls, owner, threading.Lock()
+        self.reads = reads
         self.delay, self.calls = 0, collections.deque(maxlen=CALLS_KEPT)
         self.callers = collections.defaultdict(collections.Counter)  # requests so far, by address and operation
         self.own = {"/callers": lambda _: self.callers, "/worlds": self.copy, "/objects": lambda _: objects(moto.moto.app_instances), "/delay": self.slow_down, "/calls": self.told,
@@ -51,11 +53,14 @@ class World(ThreadedWSGIServer):
             waited = time.time() - read
             own = request.service == "?" and self.own.get(environ["PATH_INFO"])  # a signed request means a bucket
             if own:
+                self.reads.before_control(environ["PATH_INFO"])
                 start_response("200 OK", [("Content-Type", "application/json")])
                 result = own(request.body.decode() or urllib.parse.unquote(environ["QUERY_STRING"]))
                 answer = [result if isinstance(result, bytes) else json.dumps(result).encode()]
             else:
-                answer = list(self.moto(environ, start_response, request))
+                status, fields, content = self.reads.answer(request, lambda: response_of(self.moto, environ, request))
+                start_response(status, fields)
+                answer = [content]
                 self.controls.nodes.after(request)
                 self.callers[environ["REMOTE_ADDR"]][repr(request)] += 1
             self.controls.after_request()
@@ -88,7 +93,7 @@ class World(ThreadedWSGIServer):
                 return {"port": int(port.read()), "pid": pid}
         try:
             release_sockets()
-            world = World(host, self.moto, self.controls, int(owner))
+            world = World(host, self.moto, self.controls, self.reads, int(owner))
             os.write(writer, str(world.port).encode())
             os.close(writer)
             world.serve_forever()
@@ -165,6 +170,7 @@ def main():
     parser.add_argument("--nodes", type=pathlib.Path, help="the lab's folder of nodes: NODES/INSTANCE/log is a console")
     parser.add_argument("--control", action="append", default=[], help="a control to apply first, as PATH?ARGUMENT")
     options = parser.parse_args()
+    headers.parse_quickly()
     tuning.cache_lookups()
     tuning.list_versions_without_copies()
     tuning.find_tags_by_id()
@@ -210,7 +216,7 @@ def main():
         tuning.warm_up(moto, tuning.OTHER_REQUESTS)
         tuning.load_models(moto)
     tuning.freeze_objects()
-    world = World(options.host, checked, controls, options.owner, options.port)
+    world = World(options.host, checked, controls, RepeatedReads(checked), options.owner, options.port)
     for control in options.control:
         path, _, argument = control.partition("?")
         world.own[path](argument)

@@ -3,6 +3,7 @@ what passes, and an inventory taken with boto3, which is not our client."""
 import atexit
 import base64
 import contextlib
+import functools
 import gc
 import hashlib
 import http.client
@@ -21,6 +22,7 @@ import threading
 import time
 import urllib.parse
 
+from emulator import headers as http_headers
 from emulator.request import Request
 from progress import without_progress
 
@@ -35,6 +37,7 @@ AMIS = ROOT / "tests" / "fixtures" / "amis.json"
 SHARED = "TERRACE_TEST_EMULATOR"  # names the file with the port of the emulator that all tests fork
 
 gc.set_threshold(20_000)  # boto3's models are millions of objects that never become garbage
+http_headers.parse_quickly()
 
 
 def start_emulator(owner, *options):
@@ -323,8 +326,11 @@ def ci_environment(endpoint, role, subject, folder):
     return kept
 
 
+@functools.lru_cache(maxsize=8)
 def session(endpoint):
+    """Returns a function that gives the client of a service. All callers share that client."""
     import boto3
+    @functools.cache
     def client(name):
         return boto3.client(name, endpoint_url=endpoint, region_name=REGION, aws_access_key_id="test",
                             aws_secret_access_key="test")

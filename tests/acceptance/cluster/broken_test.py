@@ -66,7 +66,7 @@ class BrokenTest(unittest.TestCase):
         state.write_bytes(newest)
 
         bucket = f"{world.ACCOUNT}-harbor-logs"
-        stranger = self.client("s3")
+        stranger = self.client.__wrapped__("s3")
         stranger.meta.events.register("before-send.s3.*", lambda request, **_: request.headers.update({"x-moto-account-id": "210987654321"}))
         stranger.create_bucket(Bucket=bucket, CreateBucketConfiguration={"LocationConstraint": world.REGION})
         self.breaks("s3", ["BucketAlreadyExists", "another account has this one", "another cluster_name"])
