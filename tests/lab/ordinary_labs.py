@@ -50,6 +50,7 @@ class OrdinaryFiles(lab.LabCase):
         self.assertGreater(counts["store"].longest, 3, "its requests were held")
         self.assertNotIn("Test", self.inspect("own")["Healthcheck"], "its image has the check")
         self.assertEqual(self.inspect("store")["Healthcheck"]["Test"], CHECK["test"])
+        self.assertEqual(self.inspect("store")["Sysctls"]["net.ipv4.tcp_syncookies"], "0")
         self.assertIn("it runs", self.terrace("run", "site", "slow", "--", "/busybox", "echo", "it runs"))
         piped = "echo it reads | terrace apps run -stdin site slow -- /busybox cat"
         self.assertIn("it reads", ordinary_site.run(self.swarm, "sh", "-c", piped))

@@ -25,6 +25,9 @@ using Json = nlohmann::json;
 // IPVS forgets a connection after 900 idle seconds, and Linux sends its first keepalive after 7,200.
 constexpr const char* kKeepaliveSetting = "net.ipv4.tcp_keepalive_time";
 constexpr const char* kKeepaliveSeconds = "300";
+// A new task may get all held requests at once. Beyond the program's backlog, Linux answers with SYN cookies, and then
+// resets a connection whose request needs a second packet. Without them it drops the SYN, and the proxy tries again.
+constexpr const char* kSynCookiesSetting = "net.ipv4.tcp_syncookies";
 constexpr int kFirstStartMinutes = 30;
 
 // Returns all that Docker would replace a service's tasks for.
@@ -98,9 +101,8 @@ void add_own_names(const std::string& app, const std::string& name, const AppSer
   }
 }
 
-void add_keepalive(Json& service) {
-  const bool has_own = has_pair(service.value("sysctls", Json()), kKeepaliveSetting);
-  if (!has_own) set_pair(service["sysctls"], kKeepaliveSetting, kKeepaliveSeconds);
+void add_sysctl(Json& service, const char* name, const char* value) {
+  if (!has_pair(service.value("sysctls", Json()), name)) set_pair(service["sysctls"], name, value);
 }
 
 void drop_time_zone_mounts(Json& service) {
@@ -166,12 +168,14 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
   for (const auto& [name, typed] : read_services(composition)) {
     if (!version.defaults.contains(name)) continue;
     Json& service = composition.document["services"][name];
-    if (version.start_checks.contains(name) && needs_start_check(composition, name, typed))
-      add_start_check(typed, version.start_checks.at(name), service);
+    const bool checks_start = version.start_checks.contains(name) && needs_start_check(composition, name, typed);
+    if (checks_start) add_start_check(typed, version.start_checks.at(name), service);
     // The host's network has no names of services, and runc refuses its settings.
     if (!compose::is_in_host_network(composition.document, service)) {
       add_own_names(app, name, typed, composition);
-      add_keepalive(service);
+      add_sysctl(service, kKeepaliveSetting, kKeepaliveSeconds);
+      // A published port needs the cookies against floods.
+      if (checks_start && typed.ports.empty()) add_sysctl(service, kSynCookiesSetting, "0");
     }
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);
