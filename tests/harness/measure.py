@@ -60,6 +60,8 @@ def run_timed(command: list[str]) -> int:
 def main() -> int:
     pool, *command = sys.argv[1:]
     os.environ |= GO_SETTINGS
+    # The mocks start with this Python. The machine's may be a script of pyenv, which takes ten times as long.
+    os.environ["PATH"] = f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
     clock = open_task_clock()
     code = run_computing(command) if pool == "computing" else run_timed(command)
     seconds = struct.unpack("=Q", os.read(clock, 8))[0] / 1e9 if clock >= 0 else sum(os.times()[:4])
