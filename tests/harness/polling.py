@@ -20,8 +20,8 @@ def until(
     """Polls `condition`, at least `pause` seconds apart, and returns its first true value. On a timeout, fails with
     `what` and the text of `details`.
 
-    A pause is four times as long as the probe before it, which leaves the processors to what is awaited. Set `eager`
-    to measure a time, or to see a state that passes."""
+    A pause is four times as long as the probe before it, and grows with the wait. That leaves the processors to what is
+    awaited. Set `eager` to measure a time, or to see a state that passes."""
     asked = began = time.monotonic()
     interval = 0.02
     while not (value := condition()):
@@ -29,9 +29,8 @@ def until(
         waited = now - began
         if waited > seconds:
             raise AssertionError(f"not within {seconds} s: {what}" + (f"\n{details()}" if details else ""))
-        in_proportion = 0 if eager else min(PAUSE_PER_PROBE * (now - asked), LONGEST_PAUSE, seconds - waited)
-        time.sleep(max(interval, pause, in_proportion))
-        # A long wait leaves the processors to other tests.
-        interval = min(interval * 1.2, max(0.25, waited / 60), 2)
+        in_proportion = 0 if eager else min(PAUSE_PER_PROBE * (now - asked), LONGEST_PAUSE)
+        time.sleep(max(pause, min(max(interval, in_proportion), seconds - waited)))
+        interval = min(interval * 1.2, max(0.25, waited / (60 if eager else 12)), 2)
         asked = time.monotonic()
     return value
