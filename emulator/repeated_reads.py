@@ -5,9 +5,9 @@ from collections.abc import Callable
 
 from .connections import Response
 from .request import Request
+from .running_nodes import READING
 from .strict import Strict
 
-READS = re.compile(r"Describe|Get|List|HEAD |GET ")
 # What only a request can change. Instances, groups, volumes and a subnet's free addresses also change by themselves.
 STEADY = re.compile(
     r"(s3|route53):(GET|HEAD) .*|iam:(Get|List)\w*(Role|Roles|Policy|Policies|InstanceProfile)|sts:GetCallerIdentity"
@@ -28,7 +28,7 @@ class RepeatedReads:
 
     def answer(self, request: Request, ask: Callable[[], Response]) -> Response:
         """Returns the response of `ask`, or the one that it has given to the same read."""
-        if request.service == "?" or not READS.match(request.operation):
+        if request.service == "?" or not READING.match(request.operation):
             self.is_seeded |= request.path.startswith("/moto-api/seed")
             self.forget(only_s3=request.service == "s3")
         elif STEADY.fullmatch(repr(request)) and not self.is_seeded and not self.takes_time():
