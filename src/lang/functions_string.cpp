@@ -1,6 +1,5 @@
 // Strings: case, cutting, joining, formatting, regular expressions. Lengths and positions count grapheme clusters.
 #include <algorithm>
-#include <map>
 #include <memory>
 
 #include <fmt/format.h>
@@ -8,6 +7,7 @@
 #include <unicode/uchar.h>
 #include <unicode/unistr.h>
 
+#include "base/patterns.h"
 #include "diag/graphemes.h"
 #include "lang/convert.h"
 #include "lang/format.h"
@@ -285,17 +285,8 @@ std::string pattern_problem(const RE2& re, const std::string& source) {
   }
 }
 
-// A validation or a `for` uses one pattern many times, and compiling it takes far longer than matching.
 std::shared_ptr<const RE2> pattern(const std::string& source, std::string& problem) {
-  constexpr std::size_t kMostRemembered = 64;
-  static std::map<std::string, std::shared_ptr<const RE2>> remembered;
-  if (remembered.size() >= kMostRemembered && !remembered.contains(source)) remembered.clear();
-  std::shared_ptr<const RE2>& re = remembered[source];
-  if (re == nullptr) {
-    RE2::Options options;
-    options.set_log_errors(false);
-    re = std::make_shared<const RE2>(with_spelled_names(source), options);
-  }
+  std::shared_ptr<const RE2> re = compiled_pattern(with_spelled_names(source));
   if (!re->ok()) problem = "invalid regexp pattern: " + pattern_problem(*re, source);
   return re;
 }

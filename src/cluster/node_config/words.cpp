@@ -1,10 +1,8 @@
 #include "cluster/node_config/words.h"
 
 #include <algorithm>
-#include <map>
 
-#include <re2/re2.h>
-
+#include "base/patterns.h"
 #include "base/text.h"
 
 namespace terrace::cluster::node_config {
@@ -45,8 +43,7 @@ std::string spelling_advice(std::string_view given, const std::vector<std::strin
 }
 
 bool matches(const std::string& text, const std::string& pattern) {
-  static std::map<std::string, RE2> compiled;
-  return RE2::FullMatch(text, compiled.try_emplace(pattern, pattern).first->second);
+  return RE2::FullMatch(text, *compiled_pattern(pattern));
 }
 
 }  // namespace terrace::cluster::node_config
