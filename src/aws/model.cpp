@@ -1,5 +1,8 @@
 #include "aws/model.h"
 
+#include <deque>
+#include <unordered_map>
+
 #include <nlohmann/json.hpp>
 
 #include "base/json_fields.h"
