@@ -144,6 +144,7 @@ void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running) {
   next.defaults.clear();
   next.ending.clear();
+  next.without_syn_cookies.clear();
   next.start_checks.clear();
   std::map<const ReadVersion*, AppServices> services_of;
   for (const auto& [name, version] : running) {
@@ -161,6 +162,9 @@ void choose_defaults(AppVersion& next, const Composition& composition,
     if (!service.restart &&
         (is_new || before->version.ending.contains(name) || services_of.at(before).at(name).restart))
       next.ending.insert(name);
+    // A published port needs the cookies against floods.
+    if (is_same ? before->version.without_syn_cookies.contains(name) : service.is_public() && service.ports.empty())
+      next.without_syn_cookies.insert(name);
   }
 }
 
@@ -168,14 +172,13 @@ void apply_defaults(const std::string& app, const AppVersion& version, Compositi
   for (const auto& [name, typed] : read_services(composition)) {
     if (!version.defaults.contains(name)) continue;
     Json& service = composition.document["services"][name];
-    const bool checks_start = version.start_checks.contains(name) && needs_start_check(composition, name, typed);
-    if (checks_start) add_start_check(typed, version.start_checks.at(name), service);
+    if (version.start_checks.contains(name) && needs_start_check(composition, name, typed))
+      add_start_check(typed, version.start_checks.at(name), service);
     // The host's network has no names of services, and runc refuses its settings.
     if (!compose::is_in_host_network(composition.document, service)) {
       add_own_names(app, name, typed, composition);
       add_sysctl(service, kKeepaliveSetting, kKeepaliveSeconds);
-      // A published port needs the cookies against floods.
-      if (checks_start && typed.ports.empty()) add_sysctl(service, kSynCookiesSetting, "0");
+      if (version.without_syn_cookies.contains(name)) add_sysctl(service, kSynCookiesSetting, "0");
     }
     drop_time_zone_mounts(service);
     set_restart(typed, version.ending.contains(name), service);

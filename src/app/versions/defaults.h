@@ -24,8 +24,8 @@ struct ReadVersion {
 bool has_same_task(const ReadVersion& before, const AppVersion& next, const Composition& composition,
                    const std::string& name);
 
-// Sets the members `defaults` and `ending` of `next`, which has its images, and the `start_checks` of the services that
-// don't change. `running` has the version of each service that the application has now.
+// Sets `defaults`, `ending` and `without_syn_cookies` of `next`, which has its images, and the `start_checks` of the
+// services that don't change. `running` has the version of each service that the application has now.
 void choose_defaults(AppVersion& next, const Composition& composition,
                      const std::map<std::string, const ReadVersion*>& running);
 

@@ -86,6 +86,7 @@ void copy_choices(const AppVersion& from, const std::string& source, AppVersion&
   copy_entry(from.registry_errors, source, to.registry_errors, name);
   copy_entry(from.defaults, source, to.defaults, name);
   copy_entry(from.ending, source, to.ending, name);
+  copy_entry(from.without_syn_cookies, source, to.without_syn_cookies, name);
   copy_entry(from.first_starts, source, to.first_starts, name);
   copy_entry(from.start_checks, source, to.start_checks, name);
   copy_entry(from.looked_up, source, to.looked_up, name);

@@ -12,7 +12,7 @@ constexpr int kMaxVersionWrites = 5;
 bool contradicts(const AppVersion& stored, const AppVersion& next) {
   const bool runs_alike = stored.images == next.images && stored.defaults == next.defaults &&
                           stored.ending == next.ending && stored.first_starts == next.first_starts &&
-                          stored.sharing == next.sharing;
+                          stored.sharing == next.sharing && stored.without_syn_cookies == next.without_syn_cookies;
   return stored.secrets != next.secrets || (stored.images && next.images && !runs_alike);
 }
 
@@ -21,6 +21,7 @@ std::string complete_name(const AppVersion& version) {
   if (!version.defaults.empty()) parts.insert(parts.end(), {version.defaults, version.ending});
   if (!version.sharing.empty()) parts.push_back({{"sharing", version.sharing}});
   if (!version.first_starts.empty()) parts.push_back({{"first_starts", version.first_starts}});
+  if (!version.without_syn_cookies.empty()) parts.push_back({{"without_syn_cookies", version.without_syn_cookies}});
   return short_hash(json_text(parts));
 }
 

@@ -97,6 +97,7 @@ void describe(Fields& fields, AppVersion& version) {
   fields.optional("has_run", version.has_run);
   fields.optional("defaults", version.defaults);
   fields.optional("ending", version.ending);
+  fields.optional("without_syn_cookies", version.without_syn_cookies);
   fields.optional("image_volumes", version.image_volumes);
   fields.optional("looked_up", version.looked_up);
   fields.optional("sharing", version.sharing);

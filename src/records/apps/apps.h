@@ -50,9 +50,10 @@ struct AppVersion {
   std::optional<ImageArchitectures> architectures = {};     // the same
   std::map<std::string, std::string> registry_errors = {};  // of the last look-up, by service
   std::optional<bool> has_run = {};  // whether a deploy of it has succeeded; nullopt if stored before 0.4.0
-  // The swarm leader sets these two with the images. See app/versions/defaults.h.
-  std::set<std::string> defaults = {};  // the services that get the defaults
-  std::set<std::string> ending = {};    // those of them that have no `restart`, and may end
+  // The swarm leader sets these three with the images. See app/versions/defaults.h.
+  std::set<std::string> defaults = {};             // the services that get the defaults
+  std::set<std::string> ending = {};               // those of them that have no `restart`, and may end
+  std::set<std::string> without_syn_cookies = {};  // those of them that only the proxies reach from outside
   // `secrets` as the last deploy of files has sent them, whatever was set since. 0.4.0 stored none.
   std::optional<SecretVersions> sent_secrets = {};
   // The services whose replicas share their volumes without a label. The swarm leader sets it with the images.

@@ -67,19 +67,23 @@ TEST(AppsStartChecks, ReachOnlyAPublicServiceThatChangesOnceAllNodesHaveTheProbe
   EXPECT_EQ(check_of(deployed_over(edited, services("b"), {}, false)), check_of(edited)) << "no task is replaced";
 }
 
-TEST(AppsStartChecks, ComeWithoutSynCookiesUnlessAPortIsPublished) {
+TEST(AppsSynCookies, AreOffForAPublicServiceThatChangesUnlessAPortIsPublished) {
   const auto cookies_of = [](const ReadVersion& before, const char* more) {
     ReadVersion next = deployed_over(before, fmt::format("{{web: {{image: a, {}{}}}}}", more, kPublic));
     apply_defaults("shop", next.version, next.composition);
     return text_at(object_at(next.composition.document["services"]["web"], "sysctls"), "net.ipv4.tcp_syncookies");
   };
   EXPECT_EQ(cookies_of({}, ""), "0");
-  EXPECT_EQ(cookies_of({}, "healthcheck: {test: [CMD, check]}, "), "0");
+  for (const char* check : {"test: [CMD, check]", "test: [CMD, check], start_interval: 1s", "disable: true"})
+    EXPECT_EQ(cookies_of({}, fmt::format("healthcheck: {{{}}}, ", check).c_str()), "0") << check;
   EXPECT_EQ(cookies_of({}, "sysctls: {net.ipv4.tcp_syncookies: 1}, "), "1");
   EXPECT_EQ(cookies_of({}, R"(ports: ["8080:80"], )"), "");
   ReadVersion old = version_with(fmt::format("{{web: {{image: a, {}}}}}", kPublic));
   old.version.defaults = {"web"};
   EXPECT_EQ(cookies_of(old, ""), "") << "no task is replaced";
+  EXPECT_EQ(cookies_of(old, "user: web, "), "0");
+  old.version.without_syn_cookies = {"web"};
+  EXPECT_EQ(cookies_of(old, ""), "0") << "no task is replaced";
 }
 
 TEST(AppsStartChecks, NeedTheProbeAndADockerWithStartIntervalOnEachNode) {
