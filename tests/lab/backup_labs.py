@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -31,6 +32,11 @@ class BackupCase(DataCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="lab-")))
         self.begin("-size=1", "-backups", f"-preload={writers_app.save_image(self.folder / 'writers.tar')}", *options)
         self.writers = writers_app.Writers(self.swarm)
+
+    def keep_backups(self, count: int) -> None:
+        """The lab's schedule stays: the default one would add a backup at midnight."""
+        (schedule,) = re.findall(r"(?m)^backups *= \{ (.*) \}", (self.cluster / "cluster.tfvars").read_text())
+        self.set_value("backups", f"{{ {schedule}, keep = {count} }}")
 
     def deploy_writers(self) -> None:
         self.terrace("apps", "deploy", self.write_app("shop", self.writers.compose()))
@@ -167,7 +173,7 @@ class LinkedFolders(BackupCase):
 class UnderWrites(BackupCase):
     def test_twenty_backups_pass_the_databases_checks(self) -> None:
         self.begin_with_writers("-workers=1")
-        self.set_value("backups", "{ keep = 20 }")
+        self.keep_backups(20)
         self.terrace("up", "-auto-approve", "backups")
         self.deploy_writers()
         for backup, written in [self.back_up() for _ in range(20)]:
@@ -304,7 +310,7 @@ class BadDays(BackupCase):
 class Upkeep(BackupCase):
     def test_the_cluster_keeps_its_backups_without_an_operator(self) -> None:
         self.begin_with_writers("-workers=2")
-        self.set_value("backups", "{ keep = 2 }")
+        self.keep_backups(2)
         self.set_value("alarm_emails", '["ops@example.com"]')
         self.terrace("up", "-auto-approve", "-only", "iam", "alarms")
         self.compose = self.writers.compose()

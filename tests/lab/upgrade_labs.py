@@ -94,8 +94,10 @@ class ReleasedCluster(lab_booted.BootedSwarm):
         self.cwd /= "clusters/lab"
         etcd_env = self.cwd / IMAGE_FILE
         etcd_env.write_text(etcd_env.read_text().replace(releases.etcd_version(releases.LAST), self.etcd_version))
-        with open(self.cwd / "cluster.tfvars", "a") as values:
-            values.write(f"etcd_size = {members}\nworker_size = {{ desired = {workers}, max = {workers} }}\n")
+        values = self.cwd / "cluster.tfvars"
+        in_a_day = f'"0 {time.gmtime().tm_hour} * * *"'  # as in other labs: no backup comes in between at midnight
+        sizes = f"etcd_size = {members}\nworker_size = {{ desired = {workers}, max = {workers} }}\n"
+        values.write_text(values.read_text().replace('"@daily"', in_a_day) + sizes)
         self.run("exec", self.old, "up", "-auto-approve", "worker")
         self.until("all nodes are launched", lambda status: len(status["nodes"]) == members + workers)
         self.until_joined(members, 600)

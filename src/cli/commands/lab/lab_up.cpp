@@ -43,6 +43,7 @@ constexpr int kImageMemoryMib = 2048;
 constexpr int kLeastMemoryMib = 512;
 constexpr int kMostMemoryMib = 1 << 20;
 constexpr int kMostBootsOfNewNode = 5;
+constexpr int kHoursOfDay = 24;
 constexpr size_t kConsoleLinesShown = 20;
 // A socket path has at most 107 characters, and the path of a Docker socket adds this suffix to the lab's directory.
 constexpr size_t kMaxDirectoryLength = 107 - sizeof("/nodes/i-0123456789abcdef0/disk/run/docker.sock") + 1;
@@ -391,7 +392,10 @@ class Up {
         options_.containers ? "\"" + std::string(compose::kUsualContainerNetwork) + "\"" : "null";
     if (options_.containers || text.find("container_network") != std::string::npos)
       text = cluster::with_value(text, "container_network", network);
-    if (!options_.backups) text = cluster::with_value(text, "backups", "null");
+    // The first scheduled backup is a day away, so that a trial goes the same way at midnight.
+    const int64_t hour = std::chrono::floor<std::chrono::hours>(context_.clock.wall()).count() % kHoursOfDay;
+    text = cluster::with_value(text, "backups",
+                               options_.backups ? fmt::format(R"({{ schedule = "0 {} * * *" }})", hour) : "null");
     if (options_.https)
       text = cluster::with_value(cluster::with_value(text, "public_https", "true"), "domain", json_text(kLabDomain));
     const Status<FileError> written = context_.files.write_atomic(path, text);
