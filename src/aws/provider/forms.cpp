@@ -4,16 +4,14 @@
 
 #include <array>
 #include <charconv>
-#include <map>
-#include <memory>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
 #include "aws/types/ec2/protocols.h"
 #include "base/duration.h"
 #include "base/json_fields.h"
+#include "base/patterns.h"
 
 namespace terrace::aws {
 
@@ -166,10 +164,7 @@ const Form* form_named(std::string_view name) {
 
 bool is_of(const Form& form, const std::string& text) {
   if (form.holds != nullptr) return form.holds(text);
-  static std::map<const Form*, std::unique_ptr<RE2>> patterns;
-  std::unique_ptr<RE2>& pattern = patterns[&form];
-  if (!pattern) pattern = std::make_unique<RE2>(form.pattern);
-  return RE2::FullMatch(text, *pattern);
+  return RE2::FullMatch(text, *compiled_pattern(form.pattern));
 }
 
 std::string network_of(const std::string& text, int family) {
