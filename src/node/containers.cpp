@@ -116,7 +116,7 @@ Task<void> Containers::run() {
   reporter_.emplace(WorkerReporter::Parts{parts_.effects.loop, docker_, parts_.etcd, parts_.endpoints,
                                           proxy_ ? &*proxy_ : nullptr, parts_.effects.files, parts_.effects.random,
                                           parts_.root, log_, parts_.settings.instance, parts_.groups == nullptr,
-                                          [this] { return disk_.volumes(); }, parts_.probe, &overlay_.faults()});
+                                          [this] { return disk_.volumes(); }, parts_.probe, &overlay_});
   parts_.effects.loop.spawn(reporter_->run());
   parts_.effects.loop.spawn(watch_for_termination());
   if (terms_) parts_.effects.loop.spawn(watch_for_work());

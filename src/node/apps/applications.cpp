@@ -62,7 +62,7 @@ Applications::Applications(const Parts& parts)
       endings_(parts.docker, observed_, parts.clock, parts.log),
       rebalancer_(parts.docker, observed_, history_, parts.clock, parts.log),
       routes_(parts.docker, observed_, history_, parts.clock, parts.log),
-      gossip_(parts.docker, observed_, parts.clock),
+      gossip_(observed_, parts.clock),
       workers_(
           parts.client, *parts.groups, parts.clock, parts.settings.cluster + "-worker",
           [this] { return volumes_.read_all_volumes(); }, parts.log),
@@ -141,7 +141,7 @@ Task<void> Applications::pass() {
   if (has_records_ && stacks_.is_current()) images_.reconcile(stacks_.settings(), observed_.docker());
   rebalancer_.observe();
   routes_.observe();
-  co_await run_stage("checking Docker's gossip", gossip_.observe());
+  gossip_.observe();
   if (has_records_) co_await keep_volumes();
   if (has_records_ && desired_.is_loaded() && volumes_.is_loaded()) {
     desired_.catch_up(observed_);

@@ -44,6 +44,16 @@ std::map<std::string, OverlayPeer> overlay_peers(const Json& network, const std:
   return peers;
 }
 
+// Returns how many endpoints each node has, by its address.
+std::map<std::string, uint64_t> endpoint_counts(const Json& network) {
+  std::map<std::string, uint64_t> counts;
+  for (const Json& service : object_at(network, "Services")) {
+    for (const Json& endpoint : list_at(service, "Tasks")) ++counts[text_at(object_at(endpoint, "Info"), "Host IP")];
+  }
+  counts.erase("");
+  return counts;
+}
+
 // A task's container is SERVICE.SLOT.ID. Other containers have no service either, and need none.
 std::set<std::string> nameless_tasks(const Json& network, const std::string& own_node) {
   static const RE2 kOfTask(R"(.+\.[0-9a-z]+\.([0-9a-z]{25}))");
@@ -70,14 +80,16 @@ Task<void> OverlayKeeper::pass() {
   const std::string folder = docker_namespace(parts_.root);
   Result<std::vector<DirectoryEntry>, FileError> namespaces = parts_.files.list(folder);
   if (!namespaces.ok() && namespaces.error().not_found()) co_return;  // Docker has set up no network since the boot
-  const Status<> removed = co_await remove_leftovers();
+  Status<> checked = co_await remove_leftovers();
   const Duration now = parts_.loop.clock().monotonic();
   if (!namespaces.ok()) {
     paths_checked_ = Failure{namespaces.error().message};
-  } else if (now >= next_path_check_) {
-    paths_checked_ = co_await check_paths(std::move(*namespaces));
+  } else {
+    const Status<> counted = co_await count_endpoints(*namespaces);
+    if (checked.ok()) checked = counted;
+    if (now >= next_path_check_) paths_checked_ = co_await check_paths(std::move(*namespaces));
   }
-  const Status<> checked = removed.ok() ? paths_checked_ : removed;
+  if (checked.ok()) checked = paths_checked_;
   warnings_.check("checking the overlay networks", checked);
   failing_.observe(checked.ok() ? std::set<std::string>() : std::set<std::string>{""}, now);
   faults_.unchecked = failing_.has_lasted("", kOverlayReportDelay, now) ? checked.error().message : "";
@@ -115,6 +127,19 @@ Task<Status<>> OverlayKeeper::remove_leftovers() {
   co_return outcome;
 }
 
+// After an error the previous counts stay.
+Task<Status<>> OverlayKeeper::count_endpoints(std::vector<DirectoryEntry> namespaces) {
+  KnownEndpoints endpoints;
+  for (const DirectoryEntry& each : namespaces) {
+    const Result<Json> network = co_await network_of(each.name);
+    if (!network.ok()) co_return Failure{network.error()};
+    std::map<std::string, uint64_t> counts = endpoint_counts(*network);
+    if (counts.contains(parts_.address)) endpoints[text_at(*network, "Name")] = std::move(counts);
+  }
+  endpoints_ = std::move(endpoints);
+  co_return Status<>();
+}
+
 // Only a later check shows that a repair has worked.
 Task<Status<>> OverlayKeeper::check_paths(std::vector<DirectoryEntry> namespaces) {
   Findings found;
@@ -146,14 +171,9 @@ Task<Status<>> OverlayKeeper::check_paths(std::vector<DirectoryEntry> namespaces
 
 // A path has two entries: the neighbour gives an address its MAC, and the VXLAN's table gives that its node.
 Task<Status<>> OverlayKeeper::check_network(std::string name, Findings& found) {
-  static const RE2 kOfNetwork("[0-9]+-([0-9a-z]+)");  // with the start of its ID
   std::vector<BrokenPath>& paths = found.paths;
-  std::string id;
-  if (!RE2::FullMatch(name, kOfNetwork, &id)) co_return Status<>();
-  const std::string query = "/networks/" + id + "?verbose=true";
-  const DockerEngine::Response network = co_await parts_.docker.get(query);
-  if (!network.ok() && network.error().status == 404) co_return Status<>();
-  if (!network.ok()) co_return Failure{network.error().message};
+  const Result<Json> network = co_await network_of(name);
+  if (!network.ok()) co_return Failure{network.error()};
   found.nameless.merge(nameless_tasks(*network, parts_.address));
   const std::map<std::string, OverlayPeer> peers = overlay_peers(*network, parts_.address);
   if (peers.empty()) co_return Status<>();
@@ -181,6 +201,18 @@ Task<Status<>> OverlayKeeper::check_network(std::string name, Findings& found) {
         *peer.nodes.begin(), "self", "permanent"};
   }
   co_return Status<>();
+}
+
+// Returns the network of a namespace with its endpoints, or null if Docker has none.
+Task<Result<Json>> OverlayKeeper::network_of(std::string name) {
+  static const RE2 kOfNetwork("[0-9]+-([0-9a-z]+)");  // with the start of its ID
+  std::string id;
+  if (!RE2::FullMatch(name, kOfNetwork, &id)) co_return Json();
+  const std::string query = "/networks/" + id + "?verbose=true";
+  DockerEngine::Response network = co_await parts_.docker.get(query);
+  if (!network.ok() && network.error().status == 404) co_return Json();
+  if (!network.ok()) co_return Failure{network.error().message};
+  co_return std::move(*network);
 }
 
 // Returns the list that it prints, or null if it prints nothing.

@@ -4,7 +4,8 @@
 // - A network without its permanent entry for a peer. The kernel forgets a learned one after five idle minutes
 //   (moby/moby#53663). What a packet has taught it may be outdated, so the peer's node is always taken from Docker.
 // It also reports the tasks without a name. Docker keeps a container's service only in memory until its start (create
-// in moby's cluster/executor/container/adapter.go), and forgets it in a restart.
+// in moby's cluster/executor/container/adapter.go), and forgets it in a restart. And it counts the endpoints that
+// Docker knows, so that the swarm leader can compare the nodes.
 #pragma once
 
 #include <set>
@@ -36,6 +37,7 @@ class OverlayKeeper {
   // Runs passes for ever.
   Task<void> run();
   const OverlayFaults& faults() const { return faults_; }
+  const KnownEndpoints& endpoints() const { return endpoints_; }
 
  private:
   struct BrokenPath {
@@ -49,12 +51,15 @@ class OverlayKeeper {
   };
   Task<void> pass();
   Task<Status<>> remove_leftovers();
+  Task<Status<>> count_endpoints(std::vector<DirectoryEntry> namespaces);
   Task<Status<>> check_paths(std::vector<DirectoryEntry> namespaces);
   Task<Status<>> check_network(std::string name, Findings& found);
+  Task<Result<nlohmann::json>> network_of(std::string name);
   Task<Result<nlohmann::json>> call(std::vector<std::string> words);
 
   Parts parts_;
   OverlayFaults faults_;
+  KnownEndpoints endpoints_;
   FirstSeen leftovers_;  // by name and index
   FirstSeen broken_;     // by BrokenPath::key
   FirstSeen failing_;    // its checks

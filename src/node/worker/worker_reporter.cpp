@@ -6,6 +6,7 @@
 #include "docker/labels.h"
 #include "node/etcd/announcement.h"
 #include "node/runtime/background_task.h"
+#include "node/worker/overlay_keeper.h"
 #include "node/worker/probe_file.h"
 #include "node/worker/traffic_counter.h"
 
@@ -185,7 +186,10 @@ Task<void> WorkerReporter::run() {
         warnings_.check("installing the probe", installed);
         report_.has_probe = installed.ok();
       }
-      if (parts_.overlay != nullptr) report_.overlay = *parts_.overlay;
+      if (parts_.overlay != nullptr) {
+        report_.overlay = parts_.overlay->faults();
+        report_.endpoints = parts_.overlay->endpoints();
+      }
       co_await follow_disk();
       const Duration now = parts_.loop.clock().monotonic();
       const Status<> exits = co_await catch_exceptions(exits_.update(report_));

@@ -23,6 +23,8 @@
 
 namespace terrace::node {
 
+class OverlayKeeper;
+
 class WorkerReporter {
  public:
   struct Parts {
@@ -39,7 +41,7 @@ class WorkerReporter {
     bool runs_tasks;  // etcd nodes do not
     std::function<VolumesDisk()> disk;
     std::string_view probe = {};  // for install_probe()
-    const OverlayFaults* overlay = nullptr;
+    const OverlayKeeper* overlay = nullptr;
   };
   explicit WorkerReporter(Parts parts) : parts_(std::move(parts)) {}
 

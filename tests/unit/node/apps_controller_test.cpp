@@ -1,6 +1,7 @@
 // Tests the parts of the application controller against in-memory fakes of S3, SSM, etcd and Docker.
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -597,25 +598,47 @@ TEST_F(AppsController, AProxyWithoutServersIsReportedAndThenRepaired) {
   EXPECT_THAT(warnings_of(routes), IsEmpty());
 }
 
-TEST_F(AppsController, TasksOnANodeWithoutGossipAreReported) {
-  GossipWatch gossip(docker_, observed_, clock_);
-  const auto warns_after = [&](Duration later, const std::vector<std::string>& peers) {
-    fake_.docker["/networks/ingress"] = Json::object();
-    for (const std::string& peer : peers) fake_.docker["/networks/ingress"]["Peers"].push_back({{"IP", peer}});
+// i-a runs the tasks, and has three endpoints.
+struct LostGossip : AppsController {
+  LostGossip() {
+    run_on_one_of_two_nodes();
+    let_tasks_run();
+    for (Json& node : fake_.docker["/nodes"]) node["Status"]["Addr"] = node["ID"];
+    refresh_after(seconds(0));
+  }
+  bool warns_after(Duration later, uint64_t known_by_b, uint64_t known_by_a = 1) {
+    WorkerReport of_a, of_b;
+    of_a.endpoints = {{"shop_default", {{"a", 3}, {"b", known_by_a}}}, {"only_on_a", {{"a", 1}}}};
+    of_b.endpoints = {{"shop_default", {{"a", known_by_b}, {"b", 1}}}};
+    fake_.etcd["terrace/workers/i-a"] = {to_text(of_a)};
+    fake_.etcd["terrace/workers/i-b"] = {to_text(of_b)};
     refresh_after(later);
-    EXPECT_EQ(loop_.run(gossip.observe()).ok(), !peers.empty());
-    return warnings_of(gossip).contains("isolated");
-  };
-  run_on_one_of_two_nodes();
-  let_tasks_run();
-  for (Json& node : fake_.docker["/nodes"]) node["Status"]["Addr"] = node["ID"];
-  EXPECT_FALSE(warns_after(seconds(0), {"a"}) || warns_after(minutes(1), {"a"})) << "b has no task";
-  EXPECT_FALSE(warns_after(seconds(1), {"b"}) || warns_after(seconds(14), {"b"}));
-  EXPECT_TRUE(warns_after(seconds(1), {"b"}));
-  EXPECT_TRUE(warns_after(seconds(1), {})) << "Docker does not tell";
-  EXPECT_TRUE(warns_after(seconds(1), {"a", "b"}) && warns_after(seconds(37), {"a", "b"})) << "b may not hear a yet";
-  EXPECT_FALSE(warns_after(seconds(1), {"a", "b"}));
-  EXPECT_FALSE(warns_after(seconds(1), {"b"}) || warns_after(seconds(1), {"a", "b"})) << "a short silence";
+    EXPECT_TRUE(loop_.run(observed_.read_reports(etcd_, "etcd:2379")).ok());
+    gossip_.observe();
+    return warnings_of(gossip_).contains("isolated");
+  }
+  GossipWatch gossip_{observed_, clock_};
+};
+
+TEST_F(LostGossip, OnlyALongLackOfAllEndpointsIsReported) {
+  EXPECT_FALSE(warns_after(seconds(0), 3, 0) || warns_after(minutes(1), 3, 0)) << "b has no task";
+  EXPECT_FALSE(warns_after(seconds(1), 1) || warns_after(minutes(1), 2)) << "a long deploy";
+  EXPECT_FALSE(warns_after(seconds(1), 0) || warns_after(seconds(19), 0) || warns_after(seconds(1), 3));
+  EXPECT_FALSE(warns_after(seconds(1), 0));
+  EXPECT_TRUE(warns_after(seconds(20), 0));
+  EXPECT_THAT(warnings_of(gossip_).at("isolated"), HasSubstr("Docker on i-b does not know the tasks on i-a"));
+  fake_.docker["/nodes"][1]["Status"]["State"] = "down";
+  EXPECT_FALSE(warns_after(seconds(1), 0)) << "its report is old";
+}
+
+TEST_F(LostGossip, TheWarningLastsUntilAllEndpointsAreKnown) {
+  for (unsigned seed = 0; seed < 50; ++seed) {
+    std::mt19937 random(seed);
+    ASSERT_TRUE(!warns_after(seconds(1), 0) && warns_after(seconds(20), 0)) << seed;
+    for (auto passes = random() % 20; passes > 0; --passes)
+      ASSERT_TRUE(warns_after(seconds(random() % 15), random() % 3)) << seed;
+    ASSERT_FALSE(warns_after(seconds(1), 3 + random() % 2)) << seed;
+  }
 }
 
 TEST_F(AppsController, PublisherWritesChangesAndAHeartbeat) {

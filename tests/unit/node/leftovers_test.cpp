@@ -142,6 +142,24 @@ TEST(OverlayKeeper, ATaskWithoutANameIsFoundWhileItRuns) {
   EXPECT_THAT(services_without_names(docker, reports), IsEmpty()) << "the report is older than its replacement";
 }
 
+TEST(OverlayKeeper, CountsTheEndpointsOfEachNodeInTheNetworksThatItHasJoined) {
+  OverlayNode node;
+  node.peers = {{"1", {"a", "a"}}, {"2", {"a", "a"}}};
+  node.pass(6);
+  EXPECT_THAT(node.keeper.endpoints(), IsEmpty());
+  node.without_service = {{"terrace-proxy", "here"}};
+  node.pass(5);
+  const KnownEndpoints all = {{"shop_default", {{"a", 2}, {"here", 1}}}};
+  EXPECT_EQ(node.keeper.endpoints(), all);
+  node.peers.clear();
+  node.is_stalled = true;
+  node.pass(5);
+  EXPECT_EQ(node.keeper.endpoints(), all);
+  node.is_stalled = false;
+  node.pass(5);
+  EXPECT_EQ(node.keeper.endpoints(), (KnownEndpoints{{"shop_default", {{"here", 1}}}}));
+}
+
 TEST(OverlayKeeper, EachPathIsRestoredOrReported) {
   for (unsigned seed = 0; seed < 100; ++seed) {
     std::mt19937 random(seed);

@@ -1,41 +1,63 @@
 #include "node/apps/placement/gossip_watch.h"
 
-#include <set>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-
-#include "base/json_fields.h"
 
 namespace terrace::node {
 
 namespace {
 
-constexpr Duration kGossipReportDelay = std::chrono::seconds(15);  // a restarted node needs a few seconds to rejoin
-// A node returns to each other node separately, so the leader may be the first to hear it. A connection that began
-// during the fault takes 10 seconds to fail, and nodes exchange their tasks' addresses every 30 (moby's networkdb).
-constexpr Duration kGossipRecovery = std::chrono::seconds(40);
+constexpr Duration kGossipReportDelay = std::chrono::seconds(20);  // the nodes count and report at different times
+
+// A node knows fewer of another's endpoints in a network than that one has.
+struct EndpointLack {
+  std::string owner, lacking, network;
+  bool knows_none = false;
+
+  std::string key() const { return fmt::format("{} {} {}", owner, lacking, network); }
+};
+
+std::vector<EndpointLack> endpoint_lacks(const std::vector<SwarmNode>& nodes, const WorkerReports& reports) {
+  std::map<std::string, std::vector<const SwarmNode*>> members;  // by network
+  for (const SwarmNode& node : nodes) {
+    if (!node.is_up() || !reports.contains(node.instance)) continue;
+    for (const auto& [network, counts] : reports.at(node.instance).endpoints) members[network].push_back(&node);
+  }
+  const auto known = [&](const SwarmNode& node, const std::string& network, const SwarmNode& owner) -> uint64_t {
+    const std::map<std::string, uint64_t>& counts = reports.at(node.instance).endpoints.at(network);
+    return counts.contains(owner.address) ? counts.at(owner.address) : 0;
+  };
+  std::vector<EndpointLack> lacks;
+  for (const auto& [network, joined] : members) {
+    for (const SwarmNode* owner : joined) {
+      const uint64_t own = known(*owner, network, *owner);
+      for (const SwarmNode* other : joined) {
+        const uint64_t count = known(*other, network, *owner);
+        if (count < own) lacks.push_back({owner->instance, other->instance, network, count == 0});
+      }
+    }
+  }
+  return lacks;
+}
 
 }  // namespace
 
-Task<Status<>> GossipWatch::observe() {
-  const std::string path = "/networks/ingress";  // the one network that every node joins
-  const DockerEngine::Response network = co_await docker_.get(path);
-  if (!network.ok()) co_return Failure{network.error().message};
-  std::set<std::string> heard;
-  for (const nlohmann::json& peer : list_at(*network, "Peers")) heard.insert(text_at(peer, "IP"));
-  if (heard.empty()) co_return Failure{"Docker lists no peers of the network ingress"};
-  std::set<std::string> silent;
-  for (const SwarmNode& node : observed_.docker().nodes) {
-    if (node.is_up() && !heard.contains(node.address)) silent.insert(node.instance);
-  }
+// The counts differ throughout a long deploy. So a warning begins when a node knows none, and ends when it knows all.
+void GossipWatch::observe() {
+  const std::vector<EndpointLack> lacks = endpoint_lacks(observed_.docker().nodes, observed_.reports());
   const Duration now = clock_.monotonic();
-  silent_.observe(silent, now);
-  for (const std::string& instance : silent) {
-    if (silent_.has_lasted(instance, kGossipReportDelay, now)) isolated_[instance] = now;
+  std::set<std::string> unknown;
+  for (const EndpointLack& lack : lacks) {
+    if (lack.knows_none) unknown.insert(lack.key());
   }
-  std::erase_if(isolated_, [&](const auto& each) { return now - each.second >= kGossipRecovery; });
-  co_return Status<>();
+  unknown_.observe(unknown, now);
+  std::map<std::string, std::set<std::string>> isolated;
+  for (const EndpointLack& lack : lacks) {
+    const bool has_warning = isolated_.contains(lack.owner) && isolated_.at(lack.owner).contains(lack.lacking);
+    if (has_warning || unknown_.has_lasted(lack.key(), kGossipReportDelay, now))
+      isolated[lack.owner].insert(lack.lacking);
+  }
+  isolated_ = std::move(isolated);
 }
 
 void add_overlay_faults(const std::vector<SwarmNode>& nodes, const WorkerReports& reports, AppsReport& report) {
@@ -66,18 +88,17 @@ void GossipWatch::add_to(AppsReport& report) const {
   add_overlay_faults(observed_.docker().nodes, observed_.reports(), report);
   for (AppReport& app : report.applications) {
     for (ServiceView& service : app.services) {
-      std::set<std::string> instances;
-      bool is_silent = false;
+      std::set<std::string> owners, lacking;
       for (const auto& [instance, container] : service.containers) {
         if (!isolated_.contains(instance)) continue;
-        instances.insert(instance);
-        is_silent = is_silent || silent_.has_lasted(instance, {}, clock_.monotonic());
+        owners.insert(instance);
+        lacking.insert(isolated_.at(instance).begin(), isolated_.at(instance).end());
       }
-      if (instances.empty()) continue;
+      if (owners.empty()) continue;
       service.warnings[warning_code::kIsolated] = fmt::format(
-          "The swarm leader {} on port 7946 from {}, where {} runs. Tasks on other nodes may not find it{}.",
-          is_silent ? "gets no gossip" : "gets gossip again", fmt::join(instances, ", "), service.name,
-          is_silent ? "" : " yet");
+          "Docker on {} does not know the tasks on {}, where {} runs. If that lasts, check that port 7946 is open "
+          "between them.",
+          fmt::join(lacking, ", "), fmt::join(owners, ", "), service.name);
       break;  // one warning for each application
     }
   }

@@ -1,8 +1,10 @@
-// Reports applications with tasks on a node that has left Docker's gossip. That node still counts as ready, but its
-// tasks and those of the other nodes no longer find each other by name. Runs on the swarm leader.
+// Reports applications with tasks that another node does not know. A node forgets the endpoints of one that leaves
+// Docker's gossip, although both count as ready. Docker 29.7 learns them again only after two exchanges with random
+// nodes, which can take over a minute (moby/moby#53142). Runs on the swarm leader.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/apps/state/observed_state.h"
@@ -16,19 +18,17 @@ void add_overlay_faults(const std::vector<SwarmNode>& nodes, const WorkerReports
 
 class GossipWatch {
  public:
-  GossipWatch(DockerEngine& docker, const ObservedState& observed, const Clock& clock)
-      : docker_(docker), observed_(observed), clock_(clock) {}
+  GossipWatch(const ObservedState& observed, const Clock& clock) : observed_(observed), clock_(clock) {}
 
-  // Call it after each refresh of the observed state. After an error the previous state stays.
-  Task<Status<>> observe();
+  // Call it after each refresh of the observed state.
+  void observe();
   void add_to(AppsReport& report) const;
 
  private:
-  DockerEngine& docker_;
   const ObservedState& observed_;
   const Clock& clock_;
-  FirstSeen silent_;                          // by instance
-  std::map<std::string, Duration> isolated_;  // by instance: when it last was. It may be back, but not with all nodes
+  FirstSeen unknown_;                                      // by two instances and a network
+  std::map<std::string, std::set<std::string>> isolated_;  // by instance: those that lack its endpoints
 };
 
 }  // namespace terrace::node

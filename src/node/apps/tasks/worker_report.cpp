@@ -106,6 +106,17 @@ std::map<std::string, std::string> parse_task_causes(const Json& tasks, size_t l
   return causes;
 }
 
+KnownEndpoints parse_endpoints(const Json& networks) {
+  KnownEndpoints endpoints;
+  for (const auto& [network, counts] : networks.items()) {
+    if (endpoints.size() == kMaxReportedNetworks) break;
+    for (const auto& [address, count] : counts.items()) {
+      if (count.is_number_unsigned()) endpoints[network][address] = count;
+    }
+  }
+  return endpoints;
+}
+
 VolumeInventory parse_inventory(const Json& volumes) {
   const auto cut = [](const std::string& text) { return one_line(text.substr(0, kMaxVolumeNameBytes)); };
   VolumeInventory inventory;
@@ -139,6 +150,7 @@ std::string to_text(const WorkerReport& report) {
   if (!report.overlay.unreachable.empty()) document["unreachable"] = report.overlay.unreachable;
   if (!report.overlay.nameless.empty()) document["nameless"] = report.overlay.nameless;
   if (!report.overlay.unchecked.empty()) document["overlay_unchecked"] = report.overlay.unchecked;
+  if (!report.endpoints.empty()) document["endpoints"] = report.endpoints;
   if (!report.network_owners.empty()) document["network_owners"] = report.network_owners;
   if (report.traffic) document["traffic"] = json_of(*report.traffic);
   if (!report.disk.empty()) document["disk"] = report.disk;
@@ -156,6 +168,7 @@ WorkerReport parse_worker_report(const std::string& text) {
   parse_starts_and_ends(document, report);
   report.overlay.unreachable = parse_names(document, "unreachable");
   report.overlay.nameless = parse_names(document, "nameless");
+  report.endpoints = parse_endpoints(object_at(document, "endpoints"));
   report.network_owners = parse_names(document, "network_owners");
   if (Result<ProxyTraffic> traffic = from_text<ProxyTraffic>(json_text(object_at(document, "traffic"))); traffic.ok())
     report.traffic = std::move(*traffic);

@@ -20,6 +20,7 @@ inline constexpr const char* kWorkerReports = "terrace/workers/";  // followed b
 inline constexpr size_t kMaxReportedVolumes = 1000;
 inline constexpr size_t kMaxReportedExits = 50;
 inline constexpr size_t kMaxReportedTasks = 200;
+inline constexpr size_t kMaxReportedNetworks = 200;
 inline constexpr size_t kMaxReportedPorts = 16;  // of one task
 
 struct NodeVolume {
@@ -37,6 +38,9 @@ struct OverlayFaults {
   std::set<std::string> nameless = {};     // the IDs of its own tasks that Docker's DNS lacks
   bool operator==(const OverlayFaults&) const = default;
 };
+
+// How many endpoints a node's Docker knows in each network that it has joined: by network, then by the node's address.
+using KnownEndpoints = std::map<std::string, std::map<std::string, uint64_t>>;
 
 struct WorkerReport {
   std::map<std::string, std::string> exits;      // exit_cause() of its last exited tasks, by their ids
@@ -57,6 +61,7 @@ struct WorkerReport {
   std::map<std::string, uint64_t> first_checks = {};  // first_check_delay() in seconds, by task, unless it is 0
   bool has_probe = false;
   OverlayFaults overlay = {};
+  KnownEndpoints endpoints = {};
   std::set<std::string> network_owners = {};  // the applications of which its Docker has a network
   std::optional<ProxyTraffic> traffic = {};   // nullopt while it can't count
   std::set<std::string> signalled = {};       // the tasks that its Docker has begun to stop, by their ids
