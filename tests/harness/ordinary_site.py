@@ -26,7 +26,9 @@ HEALTHCHECK --interval=5m CMD ["/busybox", "wget", "-qO-", "http://127.0.0.1:808
 SIZE = (
     "#!/busybox sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n/busybox head -c $CONTENT_LENGTH | /busybox wc -c\n"
 )
-SERVE = "/busybox httpd -f -p 8080 -h /www & trap 'kill $$!; /busybox sleep 1' TERM; wait"
+# Each open request is a process, and -1 stands for all others in the container.
+FINISH = "kill $$!; /busybox sleep 1; while kill -0 -1 2>&-; do /busybox sleep 0.1; done"
+SERVE = f"/busybox httpd -f -p 8080 -h /www & trap '{FINISH}' TERM; wait"
 CHECK = {"test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1:8080/"]}
 
 

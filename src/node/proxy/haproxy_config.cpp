@@ -38,20 +38,7 @@ defaults
   timeout server 75s
   timeout tunnel 1h
 
-# Docker lists a task once it is healthy, and unlists it two seconds before it stops it.
-resolvers docker
-  nameserver engine 127.0.0.11:53
-  accepted_payload_size 8192
-  timeout resolve 500ms
-  timeout retry 500ms
-  hold valid 500ms
-  hold nx 3s
-  hold other 3s
-  hold refused 3s
-  # A dockerd that hangs answers nothing, and its containers go on.
-  hold timeout 2m
-
-frontend health
+{resolvers}frontend health
   bind :{health_port}
   option httpclose
   http-request return status 200 content-type text/plain lf-string "{servers}\n" if {{ path {servers_path} }}
@@ -84,6 +71,23 @@ backend successor
 
 backend unknown
   http-request return status 404 content-type text/plain string "No application has this host.\n"
+)";
+
+// `hold` is how long a name keeps its addresses after Docker has ceased to know it.
+constexpr const char* kProxyResolvers = R"(resolvers {name}
+  nameserver engine 127.0.0.11:53
+  accepted_payload_size 8192
+  timeout resolve {interval}
+  # HAProxy believes that a name is unknown only after its last try.
+  resolve_retries 1
+  timeout retry 1s
+  hold valid 500ms
+  hold nx {hold}
+  hold other {hold}
+  hold refused {hold}
+  # A dockerd that hangs answers nothing, and its containers go on.
+  hold timeout 2m
+
 )";
 
 // While dockerd hangs, the proxy learns of no deploy, and its node stops no old task. So the health check fails, at
@@ -123,9 +127,12 @@ constexpr const char* kPlainMaintenancePage =
     "<h1>Down for maintenance</h1><p>Please try again in a few minutes.</p>\n";
 
 // The name with its network can't be taken by another application's service.
-constexpr const char* kProxyServers =
-    "  server-template {service}. 64 tasks.{app}_{service}.{network}:{port} resolvers docker resolve-prefer ipv4 "
-    "init-addr none\n";
+// Docker lists a task once it is healthy, and unlists it two seconds before it stops it. A program that stops resets
+// the connections that it has not accepted yet. So the last task stays only as a backup, behind the server that holds
+// requests. It serves while that one is off, or until this node has heard of the next task.
+constexpr const char* kProxyServers = R"(  server-template {service}. 64 {tasks} resolvers docker {options}
+  server {service}.0 {tasks} resolvers lingering {options} resolve-opts allow-dup-ip backup
+)";
 
 // Nothing listens on that port. So HAProxy tries again each second, with a task as soon as there is one. A process
 // that is replaced would never find that task, so its successor does listen there. Only this server has limits, so
@@ -240,9 +247,14 @@ std::string backend_text(const std::string& name, const ProxyConfig& config) {
   text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("socket", hold_socket(config.turn)),
                       fmt::arg("state", config.held.contains(name) ? "" : " disabled"));
   for (const auto& [service, port] : route.ports)
-    text += fmt::format(kProxyServers, fmt::arg("service", service), fmt::arg("app", route.app),
-                        fmt::arg("network", proxy_network(route.app)), fmt::arg("port", port));
+    text += fmt::format(
+        kProxyServers, fmt::arg("service", service), fmt::arg("options", "resolve-prefer ipv4 init-addr none"),
+        fmt::arg("tasks", fmt::format("tasks.{}_{}.{}:{}", route.app, service, proxy_network(route.app), port)));
   return text;
+}
+
+std::string resolvers_text(const char* name, const char* interval, const char* hold) {
+  return fmt::format(kProxyResolvers, fmt::arg("name", name), fmt::arg("interval", interval), fmt::arg("hold", hold));
 }
 
 std::string proxy_text(const ProxyConfig& config, const std::string& id) {
@@ -262,10 +274,11 @@ std::string proxy_text(const ProxyConfig& config, const std::string& id) {
   // Docker's DNS is there once the container has joined a network.
   const bool checks_docker = config.is_ready && !proxy_networks(config.routes).empty();
   if (checks_docker) backends += kProxyDockerBackend;
-  return fmt::format(kProxySections, fmt::arg("servers", servers), fmt::arg("servers_path", kProxyServersPath),
-                     fmt::arg("port", kProxyPort), fmt::arg("id", id), fmt::arg("health_port", kProxyHealthPort),
-                     fmt::arg("status", config.is_ready ? 200 : 503), fmt::arg("paths", paths),
-                     fmt::arg("exact", exact), fmt::arg("admin_socket", kProxyAdminSocket),
+  const std::string resolvers = resolvers_text("docker", "500ms", "0s") + resolvers_text("lingering", "1s", "3s");
+  return fmt::format(kProxySections, fmt::arg("resolvers", resolvers), fmt::arg("servers", servers),
+                     fmt::arg("servers_path", kProxyServersPath), fmt::arg("port", kProxyPort), fmt::arg("id", id),
+                     fmt::arg("health_port", kProxyHealthPort), fmt::arg("status", config.is_ready ? 200 : 503),
+                     fmt::arg("paths", paths), fmt::arg("exact", exact), fmt::arg("admin_socket", kProxyAdminSocket),
                      fmt::arg("docker_check", checks_docker ? fmt::format(kProxyDockerRule, id) : ""),
                      fmt::arg("predecessor", hold_socket(1 - config.turn))) +
          backends;

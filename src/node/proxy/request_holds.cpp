@@ -13,7 +13,7 @@ namespace terrace::node {
 
 namespace {
 
-// Docker unlists a task two seconds before it stops it, and HAProxy keeps it for three.
+// Docker unlists a task two seconds before it stops it. Until its requests are held, HAProxy keeps it for three.
 constexpr Duration kHoldPollInterval = std::chrono::seconds(1);
 constexpr Duration kHoldLifetime = std::chrono::seconds(30);  // without etcd; also outlasts a reload that has begun
 

@@ -68,7 +68,7 @@ class Guards(unittest.TestCase):
         # Only the addresses are the test's.
         text = proxy_text.in_folder(proxy_text.of_routes(ROUTES), folder)
         text = text.replace("bind 127.0.0.1:", f"bind unix@{folder}/")
-        text = re.sub(r"server-template .*", f"server echo 127.0.0.1:{port}", text)
+        text = proxy_text.with_server(text, f"server echo 127.0.0.1:{port}")
         (folder / "haproxy.cfg").write_text(text)
         cls.socket = folder / "9980"
         haproxy = str(shutil.which("haproxy", path=f"{nodes.PROGRAMS}:/usr/sbin"))

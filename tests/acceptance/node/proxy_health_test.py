@@ -1,7 +1,6 @@
 """The health check of the real HAProxy, with a worker's configuration, while Docker hangs."""
 
 import pathlib
-import re
 import socketserver
 import tempfile
 import threading
@@ -37,7 +36,7 @@ class Health(unittest.TestCase):
         # Only the addresses and the times are the test's.
         text = proxy_text.in_folder(proxy_text.of_routes(routes), self.folder)
         text = text.replace("bind 127.0.0.1:", f"bind unix@{self.folder}/").replace("inter 5s", "inter 100ms")
-        text = re.sub(r"server-template .*", "", text).replace("timeout check 12s", "timeout check 500ms")
+        text = proxy_text.with_server(text, "").replace("timeout check 12s", "timeout check 500ms")
         (self.folder / "haproxy.cfg").write_text(text)
         command = [str(nodes.PROGRAMS / "haproxy"), "-db", "-f", f"{self.folder}/haproxy.cfg"]
         self.enterContext(web_servers.running(command, self.folder / "9981", self.folder))

@@ -42,7 +42,7 @@ class Holds(unittest.TestCase):
         text = proxy_text.in_folder(self.text, self.folder)
         text = re.sub(r"(?<=127.0.0.1:)998[23]", lambda port: str(self.hold_ports[port[0]]), text)
         text = text.replace("be_conn gt 1000", f"be_conn gt {LIMIT}")
-        text = re.sub(r"server-template .*", f"server task 127.0.0.1:{self.port} disabled", text)
+        text = proxy_text.with_server(text, f"server task 127.0.0.1:{self.port} disabled")
         (self.folder / "haproxy.cfg").write_text(text)
 
     def reload(self) -> None:

@@ -5,7 +5,6 @@ import http.client
 import http.server
 import pathlib
 import queue
-import re
 import socket
 import tempfile
 import unittest
@@ -96,9 +95,9 @@ class ProxyCase(unittest.TestCase):
         # Only the addresses are the test's. A header tells the program which service it is.
         text = proxy_text.in_folder(proxy_text.of_routes(ROUTES), folder)
         text = text.replace("bind 127.0.0.1:", f"bind unix@{folder}/")
-        text = re.sub(r"server-template stopped\..*", "", text)
+        text = proxy_text.with_server(text, "", "stopped")
         server = rf"server task 127.0.0.1:{port}\n  http-request set-header Service \1"
-        (folder / "haproxy.cfg").write_text(re.sub(r"server-template (\w+).*", server, text))
+        (folder / "haproxy.cfg").write_text(proxy_text.with_server(text, server))
         cls.address = folder / "9980"
         command = [str(cls.haproxy), "-db", "-f", f"{folder}/haproxy.cfg"]
         cls.enterClassContext(web_servers.running(command, cls.address, folder))
