@@ -135,12 +135,12 @@ class Container final : public BootingMachine {
                     "with neither option.")};
   }
   std::vector<std::string> shell() const override {
-    return {script("shell"), "container", control_group_of_container(instance().id)};
+    return {script("shell"), "container", control_group_of(instance().id)};
   }
   std::string network() const override { return fmt::format("/proc/{}/root/run/netns/guest", pid()); }
   // fsfreeze would outlast a lab that is killed meanwhile, and so would each process that waits for it.
   Pause pause() const override {
-    const std::string group = control_group_of_container(instance().id);
+    const std::string group = control_group_of(instance().id);
     return Pause{
         fmt::format("{}'{}' sync --file-system /opt/data || :", freeze_command(group, true), joined(shell(), "' '")),
         freeze_command(group, false)};
@@ -188,7 +188,7 @@ class Container final : public BootingMachine {
     }
     process->arguments = {script("start-container")};
     process->environment.push_back(fmt::format("LOOPS={}", fmt::join(numbers, " ")));
-    process->environment.push_back("CGROUP=" + control_group_of_container(instance().id));
+    process->environment.push_back("CGROUP=" + control_group_of(instance().id));
     process->environment.emplace_back(is_fedora() ? "SHAPE=fedora-coreos" : "SHAPE=flatcar");
     return {};
   }

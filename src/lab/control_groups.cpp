@@ -33,11 +33,7 @@ bool set(const std::filesystem::path& file, const std::string& value) {
 
 }  // namespace
 
-std::string control_group_of_engine(const std::string& instance) {
-  return "/terrace-lab/" + instance;
-}
-
-std::string control_group_of_container(const std::string& instance) {
+std::string control_group_of(const std::string& instance) {
   return "/terrace-lab-" + instance;
 }
 
@@ -56,16 +52,13 @@ Result<std::string> limit_memory(const std::string& instance, int mib) {
   std::error_code error;
   const bool is_v2 = std::filesystem::exists("/sys/fs/cgroup/cgroup.controllers", error);
   const std::filesystem::path root = is_v2 ? "/sys/fs/cgroup" : "/sys/fs/cgroup/memory";
-  const std::filesystem::path group = root.string() + control_group_of_engine(instance);
+  const std::filesystem::path group = root.string() + control_group_of(instance);
   // In v2, a group that has groups can't have processes.
   const std::filesystem::path processes = group / "system";
   const std::string bytes = std::to_string(int64_t{mib} << 20);
   bool done = std::filesystem::exists(root / "cgroup.procs", error);
   if (done) std::filesystem::create_directories(processes, error);
-  if (is_v2) {
-    for (const auto& parent : {root, group.parent_path()})
-      done = done && set(parent / "cgroup.subtree_control", "+memory");
-  }
+  if (is_v2) done = done && set(root / "cgroup.subtree_control", "+memory");
   if (!done || error || !set(group / (is_v2 ? "memory.max" : "memory.limit_in_bytes"), bytes))
     return Failure{"cannot limit the memory of " + group.string() + ". -memory needs the memory controller of cgroups"};
   // A kernel that does not account for swap lacks these files.
@@ -77,10 +70,8 @@ void forget_containers(const std::string& instance) {
   const std::filesystem::path root = "/sys/fs/cgroup";
   std::vector<std::filesystem::path> hierarchies = folders_in(root);
   hierarchies.push_back(root);
-  for (const std::filesystem::path& hierarchy : hierarchies) {
-    remove_control_group(hierarchy.string() + control_group_of_engine(instance));
-    remove_control_group(hierarchy.string() + control_group_of_container(instance));
-  }
+  for (const std::filesystem::path& hierarchy : hierarchies)
+    remove_control_group(hierarchy.string() + control_group_of(instance));
 }
 
 void forget_all_containers(const std::string& directory) {

@@ -7,10 +7,10 @@
 
 namespace terrace::lab {
 
-// Returns the group under which the Docker Engine of a plain node creates those of its containers.
-std::string control_group_of_engine(const std::string& instance);
-// Returns the group of a node that runs under systemd-nspawn.
-std::string control_group_of_container(const std::string& instance);
+// Returns the group of a node that runs under systemd-nspawn, or the one in which a plain node has its containers. It
+// is at the top, where Linux gives each group as much processor time as a session (sched(7), autogroup). In a common
+// group, the containers of all labs would share one such part.
+std::string control_group_of(const std::string& instance);
 
 // Returns the shell command that freezes or thaws a group, and waits for that. It does nothing without the group.
 std::string freeze_command(const std::string& group, bool frozen);

@@ -188,7 +188,7 @@ Status<> Node::prepare_boot(Contained* process) {
                           "TERRACE_SHARED_FOLDER=" + options_.shared_folder,
                           "REGISTRY=" + options_.registry,
                           fmt::format("HUB={}", kHubAddress),
-                          "CGROUP=" + control_group_of_engine(instance().id),
+                          "CGROUP=" + control_group_of(instance().id),
                           "PRELOAD=" + options_.preload};
   for (const std::string& setting : go_settings(options_)) process->environment.push_back(setting);
   return {};
@@ -219,7 +219,7 @@ Result<bool> Node::unplug(const Volume& volume) {
 }
 
 Pause Node::pause() const {
-  const std::string containers = control_group_of_engine(instance().id);
+  const std::string containers = control_group_of(instance().id);
   return Pause{freeze_command(containers, true), freeze_command(containers, false)};
 }
 

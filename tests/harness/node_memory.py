@@ -16,7 +16,7 @@ class Memory:
 
     def __init__(self, instance: str) -> None:
         self.is_v2 = os.path.exists("/sys/fs/cgroup/cgroup.controllers")
-        self.group = pathlib.Path("/sys/fs/cgroup", "" if self.is_v2 else "memory", "terrace-lab", instance)
+        self.group = pathlib.Path("/sys/fs/cgroup", "" if self.is_v2 else "memory", f"terrace-lab-{instance}")
         self.exhausted = 0
         if not self.is_v2:
             # v1 counts a kill only in the victim's own group, which goes with its container.
