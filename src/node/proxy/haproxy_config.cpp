@@ -80,7 +80,7 @@ constexpr const char* kProxyResolvers = R"(resolvers {name}
   timeout resolve {interval}
   # HAProxy believes that a name is unknown only after its last try.
   resolve_retries 1
-  timeout retry 1s
+  timeout retry 1500ms
   hold valid 500ms
   hold nx {hold}
   hold other {hold}
