@@ -56,6 +56,7 @@ class OrdinaryFiles(lab.LabCase):
         self.assertIn("it reads", ordinary_site.run(self.swarm, "sh", "-c", piped))
         self.assertNotIn("input", self.terrace("volumes"), "no roll may take it for data")
         self.a_crash_is_rolled_back_at_once()
+        self.a_renamed_service_keeps_its_requests()
         self.a_scale_waits_for_a_job_and_then_nothing_is_held()
         self.a_removal_leaves_nothing_in_the_way()
 
@@ -67,6 +68,13 @@ class OrdinaryFiles(lab.LabCase):
         tasks = self.swarm.docker("etcd-1", "service", "ps", "--format={{.Error}}", "site_slow")
         # Docker starts the next one after 5 seconds, and it runs for 3. So a third crash comes after 16.
         self.assertIn(tasks.count("non-zero exit"), (1, 2), tasks)
+
+    def a_renamed_service_keeps_its_requests(self) -> None:
+        renamed = services(2)
+        renamed["successor"] = renamed.pop("own")
+        _, counts = self.deploy_without_loss(renamed)
+        self.assertGreater(counts["own"].longest, 1, "its requests were held")
+        self.assertEqual(self.swarm.docker("worker-1", "ps", "--quiet", "--filter=name=site_own"), "")
 
     def a_scale_waits_for_a_job_and_then_nothing_is_held(self) -> None:
         output = self.terrace("scale", "site", "worker=0", "store=0")

@@ -17,6 +17,17 @@
 
 namespace terrace::node {
 
+namespace {
+
+Task<Result<Routes>> announced_routes(EtcdClient& etcd, std::string endpoint) {
+  const Result<std::optional<KeyValue>> stored = co_await etcd.get(endpoint, kRoutesKey);
+  if (!stored.ok()) co_return Failure{stored.error()};
+  Result<Routes> parsed = parse_routes(*stored ? (*stored)->value : "");
+  co_return parsed.ok() ? std::move(*parsed) : Routes();
+}
+
+}  // namespace
+
 Applications::Applications(const Parts& parts)
     : clock_(parts.clock),
       docker_(parts.docker),
@@ -207,6 +218,12 @@ Task<Status<>> Applications::announce_routes() {
   // Public services show that HTTPS was on. If its settings are deleted, their requests go on.
   Routes all = routes_of(observed_.docker().services);
   add_lost_routes(observed_.records(), all);
+  const std::set<std::string> vacant = vacant_routes(observed_.records(), observed_.docker().services);
+  if (!vacant.empty()) {
+    const Result<Routes> announced = co_await announced_routes(etcd_, endpoint_);
+    if (!announced.ok()) co_return Failure{announced.error()};
+    keep_vacant_routes(vacant, *announced, observed_.docker().services, all);
+  }
   CO_TRY(co_await add_maintenance(all));
   if (!stacks_.settings().https.domain.empty() || !all.empty()) routes = routes_text(all);
   routes_id_ = routes ? routes_id(*routes) : "";
@@ -222,7 +239,8 @@ Task<Status<>> Applications::announce_waits() {
         (!has_ended(record.phase) || desired->request != record.request))
       changing.insert(app);
   }
-  const std::set<std::string> held = held_routes(observed_.docker().services, changing);
+  std::set<std::string> held = held_routes(observed_.docker().services, changing);
+  held.merge(vacant_routes(observed_.records(), observed_.docker().services));
   std::optional<std::string> routes, services;
   if (!held.empty()) routes = fmt::format("{}", fmt::join(held, " "));
   nlohmann::json seconds;
@@ -237,10 +255,9 @@ Task<Status<>> Applications::add_maintenance(Routes& routes) {
   const auto is_known = [&](const auto& route) { return desired_.apps().contains(route.second.app); };
   Routes announced;
   if (!std::ranges::all_of(routes, is_known)) {
-    const Result<std::optional<KeyValue>> stored = co_await etcd_.get(endpoint_, kRoutesKey);
-    if (!stored.ok()) co_return Failure{stored.error()};
-    if (Result<Routes> parsed = parse_routes(*stored ? (*stored)->value : ""); parsed.ok())
-      announced = std::move(*parsed);
+    Result<Routes> read = co_await announced_routes(etcd_, endpoint_);
+    if (!read.ok()) co_return Failure{read.error()};
+    announced = std::move(*read);
   }
   for (auto& [name, route] : routes) {
     const DesiredApp* desired = desired_.find(route.app);

@@ -244,6 +244,7 @@ std::string backend_text(const std::string& name, const ProxyConfig& config) {
                         proxy_word(route.maintenance->empty() ? kPlainMaintenancePage : *route.maintenance));
   if (route.compresses) text += kProxyCompression;
   if (route.timeout > 0) text += fmt::format("  timeout server {0}s\n  timeout tunnel {0}s\n", route.timeout);
+  if (!route.has_service()) return text;  // it has no guard, and a successor trusts the requests that it holds
   text += fmt::format(kProxyHold, fmt::arg("server", kHoldServer), fmt::arg("socket", hold_socket(config.turn)),
                       fmt::arg("state", config.held.contains(name) ? "" : " disabled"));
   for (const auto& [service, port] : route.ports)

@@ -86,6 +86,12 @@ class Holds(unittest.TestCase):
             self.assertEqual([each.result() for each in held], [200] * LIMIT)
         self.assertTrue(self.has_task())
 
+    def test_a_route_without_a_service_holds_nothing(self) -> None:
+        self.reload()
+        rows = csv.DictReader(self.admin("/;csv").splitlines())
+        self.assertEqual([row["# pxname"] for row in rows if row["svname"] == "held"], [f"host.{HOST}"])
+        self.assertEqual(self.status(LOST_HOST), 503)
+
     def test_held_requests_outlast_reloads(self) -> None:
         self.switch_on("held")
         with concurrent.futures.ThreadPoolExecutor(1) as pool:

@@ -310,6 +310,35 @@ TEST(AppsHolds, AreForTasksThatStopFirstInARollout) {
   EXPECT_THAT(held_routes(services, {"shop"}), IsEmpty());
 }
 
+TEST(AppsHolds, ARouteStaysWithItsGuardUntilARenamedServiceIsCreated) {
+  const std::string host = "a.example.com";
+  const Labels labels = {{kDeployLabel, "d"}, {compose::kHttpsLabel, host + ":80"}};
+  Routes announced = {{host, {.app = "shop", .ports = {{"old", 80}}, .guard = RouteGuard{"salt:hash"}}}};
+  AppRecords records = {{"shop", {.phase = AppPhase::kDeploying, .hosts = {host}}}};
+  const auto next_routes = [&](const std::vector<std::pair<std::string, Labels>>& names) {
+    std::vector<Service> services;
+    for (const auto& [name, own] : names) {
+      Service& service = services.emplace_back(Service{.app = "shop", .labels = own});
+      service.name = name;
+    }
+    Routes routes = routes_of(services);
+    add_lost_routes(records, routes);
+    keep_vacant_routes(vacant_routes(records, services), announced, services, routes);
+    return routes;
+  };
+  EXPECT_FALSE(next_routes({}).at(host).has_service()) << "a new swarm gets the same version";
+  records["shop"].target.version = "2";
+  for (const AppPhase phase : {AppPhase::kDeploying, AppPhase::kRollingBack}) {
+    records["shop"].phase = phase;
+    EXPECT_THAT(vacant_routes(records, {}), ElementsAre(host));
+    EXPECT_EQ(next_routes({}), announced);
+    EXPECT_THAT(next_routes({{"new", labels}}).at(host).ports, ElementsAre(testing::Key("new")));
+    EXPECT_FALSE(next_routes({{"old", {}}}).at(host).has_service()) << "the service is no longer public";
+  }
+  records["shop"].phase = AppPhase::kFailed;
+  EXPECT_FALSE(next_routes({}).at(host).has_service());
+}
+
 TEST(AppsRoutes, AHostThatANewSwarmLacksHasARouteWithoutAService) {
   AppRecords records = {{"blog", {.hosts = {"b.example.com", "a.example.com/blog"}}},
                         {"gone", {.phase = AppPhase::kRemoving, .hosts = {"c.example.com"}}}};

@@ -87,6 +87,32 @@ void add_lost_routes(const AppRecords& records, Routes& routes) {
   }
 }
 
+std::set<std::string> vacant_routes(const AppRecords& records, const std::vector<Service>& services) {
+  std::set<std::string> names;
+  for (const auto& [app, record] : records) {
+    const bool has_new_version = record.phase == AppPhase::kDeploying && record.target.version != record.good.version;
+    if (has_new_version || record.phase == AppPhase::kRollingBack)
+      names.insert(record.hosts.begin(), record.hosts.end());
+  }
+  if (names.empty()) return names;
+  for (const auto& [name, route] : routes_of(services)) names.erase(name);
+  return names;
+}
+
+void keep_vacant_routes(const std::set<std::string>& vacant, const Routes& announced,
+                        const std::vector<Service>& services, Routes& routes) {
+  for (const auto& [name, route] : announced) {
+    const auto was_routed = [&own = route](const Service& each) {
+      return each.app == own.app && own.ports.contains(each.name);
+    };
+    if (!vacant.contains(name) || !routes.contains(name) || routes.at(name).app != route.app ||
+        std::ranges::any_of(services, was_routed))
+      continue;
+    routes[name] = route;
+    routes[name].maintenance.reset();  // the application's request decides that
+  }
+}
+
 std::set<std::string> held_routes(const std::vector<Service>& services, const std::set<std::string>& apps) {
   std::set<std::string> names;
   for (const Service& service : services) {

@@ -18,6 +18,14 @@ Routes routes_of(const std::vector<Service>& services);
 // Adds a route without a service for each host of a record that no application has. Crawlers take a 404 as final.
 void add_lost_routes(const AppRecords& records, Routes& routes);
 
+// Returns the routes that a change of version has left without a service. A renamed service with a volume or a
+// published port is removed before its successor is created.
+std::set<std::string> vacant_routes(const AppRecords& records, const std::vector<Service>& services);
+
+// Keeps these routes as they were announced, with their guards, if their services are gone.
+void keep_vacant_routes(const std::set<std::string>& vacant, const Routes& announced,
+                        const std::vector<Service>& services, Routes& routes);
+
 // Returns the routes of these applications whose tasks stop before their successors start.
 std::set<std::string> held_routes(const std::vector<Service>& services, const std::set<std::string>& apps);
 
