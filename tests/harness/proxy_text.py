@@ -1,5 +1,6 @@
-"""A worker's configuration of HAProxy, for a test on this machine."""
+"""A worker's configuration of HAProxy and its admin socket, for a test on this machine."""
 
+import csv
 import json
 import os
 import pathlib
@@ -21,3 +22,18 @@ def in_folder(text: str, folder: pathlib.Path) -> str:
 def with_server(text: str, server: str, service: str = r"\w+") -> str:
     """Replaces the servers that Docker's DNS would give a service. In `server`, the first group is that service."""
     return re.sub(rf"server-template ({service})\. .*\n +server \1\.0 .*", server, text)
+
+
+def admin(folder: pathlib.Path, path: str, *options: str) -> str:
+    command = ["curl", "-sS", "--unix-socket", f"{folder}/admin.sock", *options, f"http://proxy{path}"]
+    return subprocess.check_output(command, text=True)
+
+
+def switch(folder: pathlib.Path, host: str, server: str, action: str) -> None:
+    admin(folder, "/", "--data", f"b=host.{host}&s={server}&action={action}")
+
+
+def statistics(folder: pathlib.Path, host: str) -> dict[str, dict[str, str]]:
+    """Returns the rows of the host's servers by their names, and its own as "BACKEND"."""
+    rows = csv.DictReader(admin(folder, "/;csv").splitlines())
+    return {row["svname"]: row for row in rows if row["# pxname"] == f"host.{host}"}

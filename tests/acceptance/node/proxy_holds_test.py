@@ -2,12 +2,10 @@
 
 import base64
 import concurrent.futures
-import csv
 import hmac
 import pathlib
 import re
 import shutil
-import subprocess
 import tempfile
 import unittest
 
@@ -47,7 +45,7 @@ class Holds(unittest.TestCase):
 
     def reload(self) -> None:
         def process() -> str:
-            return str(re.findall(r"pid = </b> *(\d+)", self.admin("/"))[0])
+            return str(re.findall(r"pid = </b> *(\d+)", proxy_text.admin(self.folder, "/"))[0])
 
         before = process()
         self.configure(self.text)
@@ -56,16 +54,11 @@ class Holds(unittest.TestCase):
             master.sendall(b"reload\n")
             until("a new process answers", lambda: process() != before, eager=True)
 
-    def admin(self, path: str, *options: str) -> str:
-        command = ["curl", "-sS", "--unix-socket", f"{self.folder}/admin.sock", *options, f"http://proxy{path}"]
-        return subprocess.check_output(command, text=True)
-
     def switch_on(self, server: str) -> None:
-        self.admin("/", "--data", f"b=host.{HOST}&s={server}&action=ready")
+        proxy_text.switch(self.folder, HOST, server, "ready")
 
     def waiting(self) -> int:
-        rows = csv.DictReader(self.admin("/;csv").splitlines())
-        return next(int(row["scur"]) for row in rows if (row["# pxname"], row["svname"]) == (f"host.{HOST}", "BACKEND"))
+        return int(proxy_text.statistics(self.folder, HOST)["BACKEND"]["scur"])
 
     def status(self, host: str = HOST) -> int:
         return web_servers.ask(self.folder / "9980", "/", [f"Host: {host}", LOGIN]).status
@@ -88,8 +81,8 @@ class Holds(unittest.TestCase):
 
     def test_a_route_without_a_service_holds_nothing(self) -> None:
         self.reload()
-        rows = csv.DictReader(self.admin("/;csv").splitlines())
-        self.assertEqual([row["# pxname"] for row in rows if row["svname"] == "held"], [f"host.{HOST}"])
+        self.assertIn("held", proxy_text.statistics(self.folder, HOST))
+        self.assertEqual(list(proxy_text.statistics(self.folder, LOST_HOST)), ["BACKEND"])
         self.assertEqual(self.status(LOST_HOST), 503)
 
     def test_held_requests_outlast_reloads(self) -> None:

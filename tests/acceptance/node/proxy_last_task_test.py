@@ -2,12 +2,10 @@
 two seconds later, and a program resets the connections that it has not accepted by then."""
 
 import concurrent.futures
-import csv
 import pathlib
 import re
 import socket
 import socketserver
-import subprocess
 import tempfile
 import threading
 import unittest
@@ -52,16 +50,11 @@ class LastTask(unittest.TestCase):
         command = [str(nodes.PROGRAMS / "haproxy"), "-db", "-f", f"{folder}/haproxy.cfg"]
         self.enterContext(web_servers.running(command, folder / "9980", folder))
 
-    def admin(self, path: str, *options: str) -> str:
-        command = ["curl", "-sS", "--unix-socket", f"{self.folder}/admin.sock", *options, f"http://proxy{path}"]
-        return subprocess.check_output(command, text=True)
-
     def row(self) -> dict[str, str]:
-        rows = csv.DictReader(self.admin("/;csv").splitlines())
-        return next(row for row in rows if (row["# pxname"], row["svname"]) == (f"host.{HOST}", "BACKEND"))
+        return dict(proxy_text.statistics(self.folder, HOST)["BACKEND"])
 
     def hold(self, action: str) -> None:
-        self.admin("/", "--data", f"b=host.{HOST}&s=held&action={action}")
+        proxy_text.switch(self.folder, HOST, "held", action)
 
     def status(self) -> int:
         return web_servers.ask(self.folder / "9980", "/", [f"Host: {HOST}"]).status
